@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	local "github.com/signet-kms/signet/client/verify"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // This file crosses every entry point that accepts a JWT with every reason to reject one. An entry point must
@@ -264,9 +265,7 @@ func verifierResult(err error) jose.Reason {
 // TestEveryEntryPointRejectsEveryBadJWT runs the matrix for each kind of issuer, and for each move of an iss
 // from one kind to another. The faults are introduced before the move, and must still count after it.
 func TestEveryEntryPointRejectsEveryBadJWT(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: sets up a dozen issuers and sends over a thousand requests")
-	}
+	testtier.SkipIfQuick(t, "sets up a dozen issuers and sends over a thousand requests")
 	t.Parallel()
 	node := newMatrixNode(t)
 	for _, kinds := range [][2]string{

@@ -7,13 +7,12 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // Using a JWT up after its login ends no renewal. It must not hide a revocation or a compromise that follows.
 func TestRevocationAndCompromiseEndRenewalsOfJobsAndPeople(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: imports a key")
-	}
+	testtier.SkipIfQuick(t, "imports a key")
 	t.Parallel()
 	s := newMatrixNode(t).trust(ownIssuer)
 	for _, typ := range []string{"jwt", "oidc"} {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -22,6 +23,7 @@ func segmentPath(l *Log, first uint64, suffix string) string {
 }
 
 func TestCompression(t *testing.T) {
+	testtier.SkipIfQuick(t, "needs gzip")
 	l := mustOpen(t, Options{})
 	for range 2*memberLines + 5 {
 		mustAppend(t, l, &Record{Key: "k"})

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // crashEnv is the environment variable that makes the test binary run crashChild. The child keeps
@@ -66,9 +68,7 @@ func traceChild(t *testing.T, dir, scenario string, args ...string) (acknowledge
 // A kill or an error at any step of a rotation or compression loses no records, and the log
 // reopens.
 func TestEveryStepOfARotationIsInterrupted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a child under strace for every step")
-	}
+	testtier.SkipIfQuick(t, "runs a child under strace for every step")
 	for _, scenario := range []string{"command", "moved", "cut"} {
 		for _, fault := range []string{"fsync:signal=KILL", "fsync:error=EIO", "/^renameat:error=ENOSPC"} {
 			t.Run(scenario+" "+fault, func(t *testing.T) {

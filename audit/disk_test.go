@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -69,9 +70,7 @@ func fillSlack(t *testing.T, l *Log) (acked int) {
 // records must count every refusal.
 func TestDiskFullUnderLoad(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits for several recoveries")
-	}
+	testtier.SkipIfQuick(t, "waits for several recoveries")
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
 		t.Run(string(d), func(t *testing.T) {
 			mount := tmpfs(t, "24m")

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // Top-level tests that start a process must not call t.Parallel. Between fork and exec the child
@@ -56,9 +58,7 @@ func child() {
 // output and the trace.
 func inject(t *testing.T, dir string, d Durability, args ...string) (output []string, trace string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("attaches strace and waits for recovery attempts")
-	}
+	testtier.SkipIfQuick(t, "attaches strace and waits for recovery attempts")
 	if _, err := exec.LookPath("strace"); err != nil {
 		t.Skip("needs strace")
 	}

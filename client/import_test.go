@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 func publicPEM(t *testing.T, key any) string {
@@ -25,9 +27,7 @@ func publicPEM(t *testing.T, key any) string {
 
 func TestWrapKey(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("generating a 4096-bit RSA key takes seconds")
-	}
+	testtier.SkipIfQuick(t, "generating a 4096-bit RSA key takes seconds")
 	key, err := rsa.GenerateKey(rand.Reader, 4096)
 	if err != nil {
 		t.Fatal(err)

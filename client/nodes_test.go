@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // both is a response that Sign and RotateKey each accept.
@@ -209,7 +210,7 @@ func TestFailbackToPreferredNode(t *testing.T) {
 	}
 	probed := []time.Duration{}
 	step := 100 * time.Millisecond
-	if testing.Short() {
+	if testtier.Quick() {
 		step = time.Second
 	}
 	for at := time.Duration(0); at < 3*time.Minute; at += step {

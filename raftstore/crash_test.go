@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // childEnv names the environment variable that passes a data directory to a child process. The
@@ -76,7 +78,7 @@ func TestKillLosesNothing(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	rounds := 10
-	if testing.Short() {
+	if testtier.Quick() {
 		rounds = 3
 	}
 	acknowledged := -1
@@ -140,6 +142,7 @@ func TestKillLosesNothing(t *testing.T) {
 // is synced before the acknowledgement.
 func TestSyncsBeforeAcknowledging(t *testing.T) {
 	t.Parallel()
+	testtier.SkipIfQuick(t, "needs strace")
 	strace, err := exec.LookPath("strace")
 	if err != nil {
 		t.Skip("needs strace")

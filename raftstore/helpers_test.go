@@ -222,10 +222,3 @@ func waitFor(t testing.TB, desc string, cond func() bool) {
 		}
 	}
 }
-
-func skipIfShort(t *testing.T, reason string) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip(reason)
-	}
-}

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // fakeState is a state that consists only of its applied index.
@@ -68,7 +70,7 @@ func leased(t *testing.T, n int) (*mesh, []*fakeState) {
 
 func TestEveryNodeServesUnderALease(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for leases to expire")
+	testtier.SkipIfQuick(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	if err := c.stores[1].Leases().Valid(9); !errors.Is(err, ErrBehind) {
 		t.Errorf("a state from before the leader's epoch: %v", err)
@@ -109,7 +111,7 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 // expire, including the leader's.
 func TestLeasesEndWithoutAMajority(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for leases to expire")
+	testtier.SkipIfQuick(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	must(t, c.stores[1].Close())
 	c.stores[0].Leases().Raise(20)
@@ -183,7 +185,7 @@ func (unreachable) RoundTrip(*http.Request) (*http.Response, error) {
 // Being in raft's leader state is not enough.
 func TestLeaseNeedsQuorumConfirmation(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for leases to expire")
+	testtier.SkipIfQuick(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	leader := c.stores[0]
 	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // fail peer requests, but not raft's own RPCs

@@ -7,6 +7,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 func TestRemovalIsInferredOnlyFromPersistentRefusals(t *testing.T) {
@@ -59,7 +61,7 @@ func TestCertificateRefusalIsDetectedByTLSAlert(t *testing.T) {
 // A member that was removed while it was down learns of its removal when it restarts.
 func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for seconds of refusals")
+	testtier.SkipIfQuick(t, "waits for seconds of refusals")
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
 	c.waitApplied("three")

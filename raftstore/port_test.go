@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 func TestNodesJoinOverTheClusterPort(t *testing.T) {
@@ -186,7 +188,7 @@ func getsResponse(t *testing.T, address string, config *tls.Config) bool {
 // A removed node is disconnected, cannot reconnect and cannot disturb the remaining members.
 func TestRemovedNodeIsDisconnected(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for several election timeouts")
+	testtier.SkipIfQuick(t, "waits for several election timeouts")
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
 	c.waitApplied("three")

@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // seedChild runs in a child process and initializes dir with a Seed. It stays on one thread,
@@ -70,20 +72,17 @@ func seedState(t *testing.T, dir string) string {
 // injects a kill or an I/O error at each system call that changes a file.
 func TestSeedIsCrashSafe(t *testing.T) {
 	t.Parallel()
+	testtier.SkipIfQuick(t, "needs strace")
 	strace, err := exec.LookPath("strace")
 	if err != nil {
 		t.Skip("needs strace")
 	}
 	const calls = "mkdirat,openat,fchmodat,write,pwrite64,ftruncate,fsync,fdatasync,renameat,renameat2,unlinkat"
-	step := 1
-	if testing.Short() {
-		step = 7
-	}
 	for _, fault := range []string{"signal=KILL", "error=EIO"} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			seen := map[string]int{}
-			for n := 1; ; n += step {
+			for n := 1; ; n++ {
 				dir := filepath.Join(t.TempDir(), "data")
 				cmd := childCommand(dir, strace, "-f", "-qq", "-o", os.DevNull, "-e", "trace="+calls, "-e", fmt.Sprintf("inject=%s:%s:when=%d", calls, fault, n))
 				cmd.Env = append(cmd.Env, childEnv+"_SEED=1", "GOMAXPROCS=1")

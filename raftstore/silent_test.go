@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/api/apitest/link"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // linkedReplica returns a sole voter, which stays the leader on a busy machine, and a replica that it reaches through a link.
@@ -52,7 +53,7 @@ func callWithin(t *testing.T, s *Store, timeout time.Duration, op string) error 
 // One timeout closes all idle connections to that peer, but never one whose request is still running.
 func TestTimeoutClosesIdlePeerConnections(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for requests to time out")
+	testtier.SkipIfQuick(t, "waits for requests to time out")
 	c, l := linkedReplica(t, Options{})
 	const burst = 40
 	var arrived, calls sync.WaitGroup
@@ -87,7 +88,7 @@ func TestTimeoutClosesIdlePeerConnections(t *testing.T) {
 // An RPC without any deadline stands for a snapshot transfer, whose deadline can be hours away.
 func TestSilentRaftConnectionsAreClosed(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for a heartbeat to be overdue")
+	testtier.SkipIfQuick(t, "waits for a heartbeat to be overdue")
 	var logged bytes.Buffer
 	var logging sync.Mutex
 	c, l := linkedReplica(t, Options{Logger: hclog.New(&hclog.LoggerOptions{Output: &logged, Mutex: &logging, Level: hclog.Debug})})
@@ -114,7 +115,7 @@ func TestSilentRaftConnectionsAreClosed(t *testing.T) {
 
 func TestSlowLinkIsNotTakenForSilent(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for several long round trips")
+	testtier.SkipIfQuick(t, "waits for several long round trips")
 	c, l := linkedReplica(t, Options{})
 	idle, err := c.stores[0].port.dial(testContext(t), "node1", alpnRaft)
 	must(t, err)
@@ -135,7 +136,7 @@ func TestSlowLinkIsNotTakenForSilent(t *testing.T) {
 // Raft receives a snapshot in its main loop, which appends no entries meanwhile.
 func TestFollowerAbandonsASilentSnapshot(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for a snapshot to time out")
+	testtier.SkipIfQuick(t, "waits for a snapshot to time out")
 	c, _ := linkedReplica(t, Options{})
 	leader, self := c.stores[0], []byte("node0")
 	request := &raft.InstallSnapshotRequest{

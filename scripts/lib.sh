@@ -59,10 +59,14 @@ need_go() {
 # the static build does.
 libcrypto_tags=libcrypto,netgo,osusergo
 
-# SIGNET_TEST_LIBCRYPTO=1 selects that build for servers, and for tests that are compiled with cgo.
+# The build tags that add the slow tests. They repeat the tags in GOFLAGS, because go reads only the last -tags.
+slow_tags=slow
+
+# SIGNET_TEST_LIBCRYPTO=1 selects the libcrypto build for servers, and for tests that are compiled with cgo.
 if [[ ${SIGNET_TEST_LIBCRYPTO:-} == 1 ]] && command -v go >/dev/null; then
 	GOFLAGS="$(go env GOFLAGS) -tags=libcrypto"
 	export GOFLAGS
+	slow_tags+=,libcrypto
 fi
 
 # go_build LOG ARGUMENTS… runs go build and writes its output to LOG. If version control information
@@ -116,13 +120,14 @@ workspace() {
 	scratch "$1"
 }
 
-# compile_quickly sets the compiler's flags for tests and linters, which share what they compile.
+# compile_quickly sets the compiler's flags for the quickstart, tests, and linters, which share what they compile.
 # shellcheck disable=SC2089,SC2090 # the quotes are for the go command
 compile_quickly() {
 	[[ ${GOFLAGS:-} != *-dwarf=false* ]] || return 0 # the calling script has done it
 	local module=github.com/signet-kms/signet p
 	# Only the compiler gets GOGC, since a server that inherited it would not use its own setting.
 	GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
+	GOFLAGS+=" -gcflags=$module/...=-dwarf=false"
 	# Inlining takes a third of the compile time. It stays on where tests count allocations.
 	for p in api cmd kms scripts; do GOFLAGS+=" '-gcflags=$module/$p/...=-dwarf=false -l'"; done
 	for p in profile policy state; do GOFLAGS+=" '-gcflags=$module/kms/$p/...=-dwarf=false'"; done

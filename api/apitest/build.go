@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // hookedBinary builds the server with the test hooks, once. An environment variable turns each
@@ -13,7 +14,7 @@ var hookedBinary = sync.OnceValues(func() (string, error) {
 	return daemon.Build(daemon.BuildOptions{Flags: []string{"-tags", daemon.HookTag}})
 })
 
-// Binary returns the path of the signet binary. The path is valid until the test process exits.
+// Binary returns the path of the signet binary.
 func Binary(t testing.TB) string {
 	t.Helper()
 	return executable(t, daemon.Binary)
@@ -28,12 +29,10 @@ func executable(t testing.TB, build func() (string, error)) string {
 	return path
 }
 
-// skipSecondBuild skips a test under -short, which builds only the ordinary server.
+// skipSecondBuild skips a test in the quick tier, which builds only the ordinary server.
 func skipSecondBuild(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: needs another build of the server")
-	}
+	testtier.SkipIfQuick(t, "needs another build of the server")
 }
 
 // RunWith selects the binary for the node's next start. "" selects the default, which is the hooked

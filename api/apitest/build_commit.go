@@ -18,7 +18,7 @@ var errNoHistory = errors.New("the commit is not in the history of this checkout
 // Release is the server of an earlier commit.
 type Release struct{ binary func() (string, error) }
 
-// Path returns the path of the binary, like [Binary]. It skips the test under -short, and if the
+// Path returns the path of the binary, like [Binary]. It skips the test in the quick tier, and if the
 // commit is missing from the repository.
 func (r *Release) Path(t testing.TB) string {
 	t.Helper()

@@ -10,7 +10,7 @@ import (
 )
 
 // Hooked runs the build with test hooks, which [Node.CrashAt] and [Node.HoldAt] need. It skips the
-// test under -short. [Limit], [RecordKeys] and [Clocked] include it.
+// test in the quick tier. [Limit], [RecordKeys] and [Clocked] include it.
 func Hooked() Option { return func(o *options) { o.hooked = true } }
 
 // Limit overrides a limit of the server.

@@ -28,7 +28,6 @@ func Needs(t *testing.T, names ...string) {
 // ModuleSources returns the directory of the PKCS #11 module, or skips the test if the module can't be built.
 func ModuleSources(t *testing.T) string {
 	t.Helper()
-	SkipIfShort(t, "needs a C compiler")
 	Needs(t, "cc", "/usr/include/p11-kit-1/p11-kit/pkcs11.h")
 	root, err := daemon.ModuleRoot()
 	dir := filepath.Join(root, "cmd", "signet-pkcs11")

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -111,7 +112,7 @@ func TestReceiptWithOneByteChangedIsRefusedOrSaysTheSame(t *testing.T) {
 			}
 			for at, was := range receipt {
 				values := []byte{was ^ 1, '\n'}
-				if !testing.Short() {
+				if !testtier.Quick() {
 					values = append(values, was^2, was^0x20, was^0x80, ' ', '\r', '=', '0', 0)
 				}
 				for _, b := range values {

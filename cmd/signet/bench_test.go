@@ -14,14 +14,13 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // Ctrl-C ends a run early and prints the results so far.
 func TestBenchIsInterrupted(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts a daemon")
-	}
+	testtier.SkipIfQuick(t, "starts a daemon")
 	dir := t.TempDir()
 	address, stop, err := startDaemon(dir, "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")
 	defer stop()

@@ -19,6 +19,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // dialogue is a running "signet operator" command whose output a test reads as it appears.
@@ -71,9 +72,7 @@ func piped(shares []string) io.Reader { return strings.NewReader(strings.Join(sh
 
 // The scenarios share one daemon. Each returns the shares that are valid after it.
 func TestCeremonyDialogues(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a daemon")
-	}
+	testtier.SkipIfQuick(t, "starts a daemon")
 	t.Parallel()
 	dir := t.TempDir()
 	config := "data_dir = \"data\"\nlistener \"tcp\" {\naddress = \"127.0.0.1:0\"\ntls_disable = true\n}\n"

@@ -10,14 +10,13 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // A node never learns that the cluster has recorded its wrong cluster_addr, because the leader cannot reach it there.
 // Once the old address is back in the configuration, the node's own member list shows no change.
 func TestNodeReturnsAfterAWrongClusterAddressIsUndone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts daemons")
-	}
+	testtier.SkipIfQuick(t, "starts daemons")
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	leader, n := c.Nodes[0], c.Add("r1")

@@ -12,14 +12,13 @@ import (
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // At a terminal, a person learns what a command would widen, replace or lose, and can stop it.
 func TestChangesAreConfirmedAtATerminal(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a daemon")
-	}
+	testtier.SkipIfQuick(t, "starts a daemon")
 	t.Parallel()
 	dir := t.TempDir()
 	address, stop, err := startDaemon(dir, "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")

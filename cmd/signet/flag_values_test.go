@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -34,6 +35,7 @@ func TestFlagsOfOneTypeAreReadAlike(t *testing.T) {
 		"duration":    {"2d ": "48h0m0s", "90": "1m30s", "-1h": refused},
 		"stringSlice": lists, "stringArray": lists, "scopes": {"a, b c,": "a b c"},
 	}
+	tried := map[string]int{} // type → number of flags
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		for _, sub := range cmd.Commands() {
@@ -47,6 +49,13 @@ func TestFlagsOfOneTypeAreReadAlike(t *testing.T) {
 			if forms[kind] == nil && (strings.HasPrefix(kind, "uint") || strings.HasPrefix(kind, "int") || strings.Contains(kind, "Slice") || strings.HasPrefix(kind, "stringTo")) {
 				t.Errorf("%s --%s: pflag's type %s has rules of its own", cmd.CommandPath(), f.Name, kind)
 			}
+
+			// Each attempt builds the whole command tree, so the quick tier tries only a sample of each type.
+			tried[kind]++
+			if testtier.Quick() && tried[kind]%25 != 1 {
+				return
+			}
+
 			for text, want := range forms[kind] {
 				parsed, _, stderr := parseFlags(append(strings.Fields(cmd.CommandPath())[1:], "--"+f.Name+"="+text)...)
 				got := refused

@@ -38,6 +38,9 @@ func TestSuggestedCommandsAndFlagsExist(t *testing.T) {
 	collectFlags(root, anyCommandHas)
 	checked := 0
 	eachText(t, []string{".", "../../api/internal", "../../kms", "../../seal"}, func(at token.Position, text string) {
+		if !strings.Contains(text, "signet ") && !strings.Contains(text, "--") {
+			return // the regular expressions are slow
+		}
 		for _, found := range suggestion.FindAllStringSubmatch(noSuggestion.ReplaceAllString(text, ""), -1) {
 			checked++
 			if mistake := mistakeIn(root, prose.ReplaceAllString(found[1], "")); mistake != "" {

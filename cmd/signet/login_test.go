@@ -25,14 +25,13 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // These scripts log in at real daemons. $ISSUER is an issuer of JWTs and an OpenID provider, and $KUBE
 // an API server that takes every JWT for that of the service account shop/web.
 func TestLoginScript(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts daemons")
-	}
+	testtier.SkipIfQuick(t, "starts daemons")
 	issuer := mockissuer.StartPlain(t)
 	issuer.SetPerson(mockissuer.Claims{"email": "alice@example.org"}, nil)
 	kube := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -23,6 +23,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -34,8 +35,9 @@ func TestMain(m *testing.M) {
 // for network errors and error responses.
 func TestScript(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir:   "testdata/script",
-		Setup: bareEnvironment,
+		Dir:       "testdata/script",
+		Condition: tierCondition,
+		Setup:     bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"answer": answerCommand, "scheme": schemeCommand, "code": codeCommand, "says": saysCommand,
 		},
@@ -44,9 +46,7 @@ func TestScript(t *testing.T) {
 
 // These scripts run the binary against real daemons.
 func TestDaemonScript(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts daemons")
-	}
+	testtier.SkipIfQuick(t, "starts daemons")
 	testscript.Run(t, testscript.Params{
 		Dir:   "testdata/daemon",
 		Setup: bareEnvironment,
@@ -55,6 +55,14 @@ func TestDaemonScript(t *testing.T) {
 			"code": codeCommand, "says": saysCommand, "wrappingkey": wrappingKeyCommand,
 		},
 	})
+}
+
+// tierCondition provides the condition [quick], which is true in the quick tier.
+func tierCondition(name string) (bool, error) {
+	if name != "quick" {
+		return false, fmt.Errorf("unknown condition %q", name)
+	}
+	return testtier.Quick(), nil
 }
 
 // bareEnvironment isolates a script from the developer's settings and gives it its own home

@@ -11,14 +11,14 @@ import (
 
 	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // A third party needs none of Signet's code: the trust file is a tlog-policy, and the receipt a
 // tlog-proof of a line of the log.
 func TestTorchwoodAcceptsAReceipt(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a daemon")
-	}
+	testtier.SkipIfQuick(t, "starts a daemon")
 	t.Parallel()
 	dir := t.TempDir()
 	address, stop, err := startDaemon(dir, "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0", "--data-dir", "data")

@@ -21,15 +21,14 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // For each key type, a client.Signer backed by a real daemon works wherever Go expects a private
 // key.
 func TestSignerPassesAsAPrivateKey(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts a daemon")
-	}
+	testtier.SkipIfQuick(t, "starts a daemon")
 	address, stop, err := startDaemon(t.TempDir(), "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")
 	t.Cleanup(stop)
 	if err != nil {

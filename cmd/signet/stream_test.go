@@ -11,12 +11,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/tink-crypto/tink-go/v2/streamingaead/subtle"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 func TestStreams(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts daemons")
-	}
+	testtier.SkipIfQuick(t, "starts daemons")
 	testscript.Run(t, testscript.Params{
 		Dir:   "testdata/stream",
 		Setup: bareEnvironment,

@@ -10,14 +10,13 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // A real daemon accepts each call of a client.TokenEndpoint. The CLI makes only one of them.
 func TestTokenEndpointOfADaemon(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts a daemon")
-	}
+	testtier.SkipIfQuick(t, "starts a daemon")
 	address, stop, err := startDaemon(t.TempDir(), "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")
 	t.Cleanup(stop)
 	must := func(_ any, err error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // globRegexp translates a glob to a regular expression, as a reference implementation.
@@ -141,7 +142,7 @@ func TestGrantedPoliciesComeFromRoleOrCreator(t *testing.T) {
 		return slices.ContainsFunc(globs, func(g string) bool { return compiled[g].MatchString(name) })
 	}
 	given, rounds := 0, 50_000
-	if testing.Short() {
+	if testtier.Quick() {
 		rounds = 5000
 	}
 	for range rounds {

@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // An effect is how far a change reaches. Each effect includes those before it.
@@ -105,7 +106,7 @@ func TestWithdrawnAccessEnds(t *testing.T) {
 			"ordinary": {"token_ttl": "1h"}, "periodic": {"token_period": "1h"}, "batch": {"token_ttl": "1h", "token_type": "batch"},
 		} {
 			t.Run(typ+"/"+kind, func(t *testing.T) {
-				if t.Parallel(); testing.Short() && kind != "ordinary" {
+				if t.Parallel(); testtier.Quick() && kind != "ordinary" {
 					t.Skip("repeats the table for another kind of token")
 				}
 				s := newSite(t)

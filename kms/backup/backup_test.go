@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 func content() *Content {
@@ -76,6 +78,7 @@ func TestBackupRoundTrip(t *testing.T) {
 
 // Standard system tools can unpack and verify a backup.
 func TestBackupIsReadableBySystemTools(t *testing.T) {
+	testtier.SkipIfQuick(t, "needs tar and sha256sum")
 	t.Parallel()
 	dir := t.TempDir()
 	cmd := exec.Command("sh", "-c", "tar xzf - && sha256sum --strict -c SHA256SUMS && test -s SHA256SUMS.sealed")
@@ -85,10 +88,10 @@ func TestBackupIsReadableBySystemTools(t *testing.T) {
 	}
 }
 
-// skipOffset reports whether a byte-by-byte test should skip offset i. With -short most offsets are
+// skipOffset reports whether a byte-by-byte test should skip offset i. In the quick tier most offsets are
 // skipped, but never those in the gzip header or trailer.
 func skipOffset(i, size int) bool {
-	return testing.Short() && i > 40 && i < size-40 && i%13 != 0
+	return testtier.Quick() && i > 40 && i < size-40 && i%13 != 0
 }
 
 // Every flipped bit is either detected or harmless. A few gzip bits do not affect the content.

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 const variable = "SIGNET_TESTCLOCK"
@@ -46,9 +48,7 @@ func TestNormalBuildIgnoresTestClock(t *testing.T) {
 // This test runs TestSettingClockKeepsMonotonicReading in a separate build with the signet_testhook tag.
 func TestTheClockOfATestBuild(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds the package a second time")
-	}
+	testtier.SkipIfQuick(t, "builds the package a second time")
 	out, err := exec.Command("go", "test", "-count=1", "-vet=off", "-v", "-tags", "signet_testhook", "-run", "^TestSettingClockKeepsMonotonicReading$", ".").CombinedOutput()
 	if err != nil || !bytes.Contains(out, []byte("--- PASS: TestSettingClockKeepsMonotonicReading")) {
 		t.Errorf("%v\n%s", err, out)

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // raise upgrades the cluster to this build's feature level.
@@ -231,9 +232,9 @@ func randomCommand(rt *rapid.T, s *State) Command {
 
 func (m *machine) after(seconds int64) { m.now += seconds * second }
 
-// scaled returns n, or a tenth of it with -short.
+// scaled returns n, or a tenth of it in the quick tier.
 func scaled(n int) int {
-	if testing.Short() {
+	if testtier.Quick() {
 		return n / 10
 	}
 	return n

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // million returns a state with 1,000,000 revocation entries. See revocations for the meaning of
@@ -48,9 +49,7 @@ func revocations(tb testing.TB, count, oneIn int) (*machine, *revocation.Key) {
 
 // An entry takes at most 50 bytes in memory (48 MiB per million) and 28 in a snapshot.
 func TestMemoryOfRevocations(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs 250,000 entries to amortise the fixed size of the table")
-	}
+	testtier.SkipIfQuick(t, "needs 250,000 entries to amortise the fixed size of the table")
 	const count, most = 250_000, 50 * 250_000
 	heap := func() int64 {
 		runtime.GC()

@@ -3,6 +3,8 @@ package lease
 import (
 	"fmt"
 	"testing"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // allRates returns every combination of slow and fast for n clocks.
@@ -62,7 +64,7 @@ func TestExplore(t *testing.T) {
 			limit, rates := 100_000, worst(s.nodes)
 			if long() {
 				limit, rates = 500_000, allRates(s.nodes)
-			} else if testing.Short() {
+			} else if testtier.Quick() {
 				limit = 3_000
 			} else if raceEnabled { // search less: the race detector is slow and finds nothing in sequential code
 				limit = 10_000
@@ -75,7 +77,7 @@ func TestExplore(t *testing.T) {
 					if r.bad != "" {
 						t.Error(r.bad)
 					}
-					if !r.exhaustive && !s.wide && !raceEnabled && !testing.Short() {
+					if !r.exhaustive && !s.wide && !raceEnabled && !testtier.Quick() {
 						t.Errorf("more than %d worlds: this scope must be searched exhaustively", limit)
 					}
 				})

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // walker drives the model with random steps. Messages may arrive late, twice or after they became
@@ -120,7 +122,7 @@ func TestModelManyRandomWalks(t *testing.T) {
 	count := 300
 	if long() {
 		count = 20_000
-	} else if raceEnabled || testing.Short() {
+	} else if raceEnabled || testtier.Quick() {
 		count = 50
 	}
 	k, bad := walks(rules{}, count)

@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // A quick run fills every row and cleans up. It includes Vault if that is in PATH.
 func TestQuickRun(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it builds the daemon and puts load on it")
-	}
+	testtier.SkipIfQuick(t, "it builds the daemon and puts load on it")
 	binary, err := daemon.Binary()
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package demotest
 
 import (
@@ -27,9 +29,6 @@ func cluster(temporary string, args ...string) *exec.Cmd {
 // The subtests run one after the other, on the same reserved ports.
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it builds the daemon and runs three of them")
-	}
 	trackSources(t, filepath.Join("..", ".."))
 	port := strconv.Itoa(daemon.PortsForTest(t, 6))
 

@@ -1,3 +1,5 @@
+//go:build slow
+
 package demotest
 
 import (
@@ -15,9 +17,6 @@ import (
 // scripts/quickstart --once performs its steps in order and cleans up.
 func TestQuickstart(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it builds the daemon")
-	}
 	root := filepath.Join("..", "..")
 	trackSources(t, root)
 	dir := t.TempDir()

@@ -1,5 +1,5 @@
 // Package faultrun injects faults into real clusters under load and checks the clients' history.
-// It contains only tests. scripts/faults runs all scenarios; plain go test runs a short selection.
+// It contains only tests. scripts/faults runs all scenarios; go test -tags slow runs a short selection.
 //
 // Each scenario starts three nodes with api/apitest. Clients write, read, sign, verify and revoke
 // through all of them while one kind of fault is injected and healed. Once every node is serving

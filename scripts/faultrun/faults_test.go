@@ -1,3 +1,5 @@
+//go:build slow
+
 package faultrun
 
 import (
@@ -157,9 +159,6 @@ func (r result) availability() string {
 // serving lease has expired. OAuth clients refresh their tokens across the kill.
 func TestAClusterSurvivesTheLossOfItsLeader(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts three servers and injects faults")
-	}
 	r := begin(t, "short", *seed, nil)
 	defer r.ended.Store(true)
 	s := startRefreshers(r, 4, true)
@@ -173,9 +172,6 @@ func TestAClusterSurvivesTheLossOfItsLeader(t *testing.T) {
 
 func TestAClusterSurvivesAPartitionOfItsLeader(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts three daemons and cuts them off")
-	}
 	r := begin(t, "partition", *seed, apitest.NewNetwork(t))
 	defer r.ended.Store(true)
 	r.isolate(r.leader(), 4*time.Second)
@@ -186,9 +182,6 @@ func TestAClusterSurvivesAPartitionOfItsLeader(t *testing.T) {
 // This is the short version of the scenarios that leave raft's own heartbeats working.
 func TestAClusterKeepsSigningThroughABlockedPortAndSilentConnections(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts three servers and disturbs their connections")
-	}
 	r := begin(t, "connections", *seed, apitest.NewNetwork(t))
 	defer r.ended.Store(true)
 	r.blockPort(r.leader(), 0)

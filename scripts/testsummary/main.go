@@ -172,6 +172,9 @@ func (s *summary) finish(o options) (ok bool) {
 			fmt.Fprintf(s.out, "failed in %d of %d runs: %s\n", s.failed[name], s.runs[name], name)
 		}
 	}
+	if s.packages == 0 {
+		fmt.Fprintln(s.out, "No package was tested. If the packages have only slow tests, use scripts/test --slow.")
+	}
 	fmt.Fprintf(s.out, "tests passed: %d, skipped: %d, packages: %d\n", s.passed, len(s.skips), s.packages)
 	return len(s.failures) == 0 && len(s.running) == 0 && s.packages > 0
 }

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // keyring is a GnuPG home directory that belongs to one test.
@@ -18,6 +20,7 @@ type keyring struct {
 
 func newKeyring(t *testing.T) keyring {
 	t.Helper()
+	testtier.SkipIfQuick(t, "needs gpg")
 	if _, err := exec.LookPath("gpg"); err != nil {
 		t.Skip("gpg is not installed")
 	}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -311,7 +313,6 @@ func TestNoLoginGivesRoot(t *testing.T) {
 // A secret ID never allows more logins than its use limit, even if the logins are concurrent and
 // the node is killed.
 func TestSecretIDUseLimitSurvivesKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	const uses = 90

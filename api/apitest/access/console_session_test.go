@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -9,7 +11,6 @@ import (
 )
 
 func TestConsoleSessionEnds(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.Clocked(), apitest.Durability("os"))
 	polled, used := fixture.SessionToken(t, n), fixture.SessionToken(t, n)

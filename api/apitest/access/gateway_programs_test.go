@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -255,7 +257,6 @@ type documentedGateway struct {
 }
 
 func TestDocumentedGateways(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	const noScope = `Bearer realm="acme", error="insufficient_scope", scope="orders:read"`
 	for _, g := range []documentedGateway{

@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -13,7 +15,6 @@ import (
 
 func TestAnyNodeFinishesAPersonsLogin(t *testing.T) {
 	t.Parallel()
-	apitest.SkipIfShort(t, "starts a cluster")
 	c := apitest.NewCluster(t, 3, fixture.AllowLoopback())
 	leader, followers := c.Leader(), c.Followers()
 	issuer := fixture.EnableJWTLogin(t, leader, "oidc", "sso")
@@ -61,7 +62,6 @@ func TestAnyNodeFinishesAPersonsLogin(t *testing.T) {
 
 func TestTroubledIssuerDisturbsNobodyElse(t *testing.T) {
 	t.Parallel()
-	apitest.SkipIfShort(t, "waits for a timeout")
 	n := apitest.New(t, fixture.AllowLoopback())
 	n.Must("transit/keys/k", object{"type": "ed25519"})
 	healthy := fixture.EnableJWTLogin(t, n, "jwt", "healthy")

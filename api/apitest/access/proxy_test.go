@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -130,7 +132,6 @@ func (c proxyCaller) wantRecorded(headers ...string) {
 }
 
 func TestDocumentedProxies(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	for heading, forgedPreamble := range map[string]string{
 		"Passing TLS through":     "PROXY TCP4 " + claimedIP + " 127.0.0.1 5 443\r\n",
@@ -181,7 +182,6 @@ func TestDocumentedProxies(t *testing.T) {
 }
 
 func TestCertificateLoginThroughDocumentedProxies(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	const ending, inHeader = "Ending TLS at the proxy", "Certificates in a header"
 	certFile, keyFile := fixture.Certificate(t)
@@ -244,7 +244,6 @@ func statusAt(t *testing.T, transport *http.Transport, method, url, host string)
 
 // Both proxies run as they come, so they add no header.
 func TestClientsOfALocalProxyAreNotAtTheNode(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	binary := apitest.Tool(t, "haproxy")
 	n := apitest.New(t, apitest.Durability("os"))

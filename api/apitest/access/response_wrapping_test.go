@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -15,7 +17,6 @@ import (
 )
 
 func TestOneUnwrapAcrossNodesAndKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2, apitest.Durability("os"))
 	wrap := func(n *apitest.Node) (token string) {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -35,7 +37,6 @@ func (b *slowBody) Read(p []byte) (int, error) {
 // A request is refused if its caller loses access after sending the headers but before sending the
 // body. This holds for HTTP/1.1 and HTTP/2, whichever node handled the revocation.
 func TestRevocationBetweenHeadersAndBody(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	t.Run("HTTP/1.1, three nodes", func(t *testing.T) {
 		c := apitest.NewCluster(t, 3)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -56,7 +58,6 @@ func TestTokenNumUses(t *testing.T) {
 // A token never serves more requests than its use limit, even if the requests are concurrent and
 // the node is killed.
 func TestTokenUseLimitSurvivesKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	n.Must("transit/keys/web", object{"type": "ed25519"})

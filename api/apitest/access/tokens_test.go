@@ -1,3 +1,5 @@
+//go:build slow
+
 package access_test
 
 import (
@@ -210,7 +212,6 @@ func TestNothingIsAcceptedAfterARevocation(t *testing.T) {
 
 // A token and its children expire at the end of its TTL. Renewal extends the TTL.
 func TestTokensExpire(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t)
 	n.Policy("maker", `path "auth/token/create" { capabilities = ["update"] }`)

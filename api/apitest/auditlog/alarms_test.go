@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -34,7 +36,6 @@ func loginFrom(t *testing.T, n *apitest.Node, m fixture.Machine, address string)
 }
 
 func TestAlarmsOfACluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	if runtime.GOOS != "linux" {
 		t.Skip("needs all of 127.0.0.0/8")
 	}
@@ -89,7 +90,6 @@ func alarmTokenRequest(t *testing.T, n *apitest.Node, address string, form url.V
 }
 
 func TestAlarmsOfRefreshTokens(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	if runtime.GOOS != "linux" {
 		t.Skip("needs all of 127.0.0.0/8")
 	}
@@ -187,7 +187,6 @@ func TestAlarmsOfRefreshTokens(t *testing.T) {
 }
 
 func TestAlarmsOfExpiringCredentials(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	external := fixture.NewExternalKMS(t)
 	token := func(field, lifetime string) []byte {
@@ -211,7 +210,6 @@ func TestAlarmsOfExpiringCredentials(t *testing.T) {
 }
 
 func TestAlarmsOfAFillingDisk(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	disk := fixture.Tmpfs(t, "96m")
 	n := apitest.New(t, apitest.Uninitialized(), apitest.DataDir(disk+"/data"), apitest.AuditDir(disk+"/audit"))
@@ -233,7 +231,6 @@ func TestAlarmsOfAFillingDisk(t *testing.T) {
 
 // Whoever changes a node's log may also end the node. The others keep the alarm until it is acknowledged.
 func TestTheAlarmOfAFindingOutlastsItsNode(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader, victim, other := c.Leader(), c.Followers()[0], c.Followers()[1]

@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -14,7 +16,6 @@ import (
 
 // A node that comes back with an empty data directory goes on checking the records of its former tree.
 func TestAReplacedNodeKeepsItsAuditDirectory(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader, n := c.Leader(), c.Followers()[0]
@@ -35,7 +36,6 @@ func TestAReplacedNodeKeepsItsAuditDirectory(t *testing.T) {
 
 // The backup does not know what was pruned after it.
 func TestADisasterRestoreKeepsAPrunedAuditDirectory(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.AuditBlock(`keep_size = "1MiB"`, `rotate_size = "512KiB"`))
 	n := c.Nodes[0]

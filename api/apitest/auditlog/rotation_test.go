@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -22,7 +24,6 @@ import (
 // request may be refused. CheckAll verifies that each signature has a record, and that the node's
 // own log segments agree with logrotate's copies.
 func TestLogrotateUnderLoad(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	if _, err := exec.LookPath("logrotate"); err != nil {
 		t.Skip("needs logrotate")
@@ -69,7 +70,6 @@ func TestLogrotateUnderLoad(t *testing.T) {
 // The node is killed while it continuously signs and rotates its audit log. CheckAll verifies that
 // every returned signature has a record.
 func TestKillsAroundRotations(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	kills, interrupted := 3, 0
 	if apitest.Long() {

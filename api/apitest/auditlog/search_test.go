@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -27,7 +29,6 @@ func auditCommand(t *testing.T, n *apitest.Node, line string) *exec.Cmd {
 }
 
 func TestAuditSearchNamesSealedAndKilledNodes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	killed, followers := c.Leader(), c.Followers()

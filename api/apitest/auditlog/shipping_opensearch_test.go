@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -26,7 +28,6 @@ import (
 // index template and then with it. SIGNET_TEST_OPENSEARCH names the program, unless it is in PATH.
 // conda-forge's package opensearch will do; it has no security plugin.
 func TestOpenSearch(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	o := startOpenSearch(t)
 	useKeys := func(n *apitest.Node, names ...string) {

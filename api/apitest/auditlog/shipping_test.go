@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -44,7 +46,6 @@ func sinkMetrics(n *apitest.Node, name string) map[string]float64 {
 
 // All examples of docs/audit-shipping.md run on one node, which is killed and comes back sealed.
 func TestDocumentedSinks(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	if _, err := exec.LookPath("logrotate"); err != nil {
 		t.Skip("needs logrotate")
@@ -111,7 +112,6 @@ func TestDocumentedSinks(t *testing.T) {
 // rsyslogd is frozen, killed and left dead while clients sign, beside a slow HTTP receiver.
 // SIGNET_TEST_OUTAGE, such as 10m, sets the length of the outage.
 func TestSinkOutageUnderLoad(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	outage, err := time.ParseDuration(cmp.Or(os.Getenv("SIGNET_TEST_OUTAGE"), "2s"))
 	apitest.NoError(t, err)
@@ -207,7 +207,6 @@ func signPaced(t *testing.T, n *apitest.Node, phase string, during func()) {
 // rsyslogd hangs behind the proxies of docs/audit-shipping.md, and is killed with records unread.
 // Without the page's setting, nginx confirms them in its place.
 func TestSyslogThroughAProxy(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	for _, c := range []struct{ name, program, without string }{
 		{"nginx", "nginx", ""}, {"haproxy", "haproxy", ""}, {"default nginx", "nginx", "proxy_half_close on;"},

@@ -1,3 +1,5 @@
+//go:build slow
+
 package auditlog_test
 
 import (
@@ -126,7 +128,6 @@ func activeLog(t *testing.T, n *apitest.Node) (l wire.AuditLog) {
 // Each change is found by the node's own check after an unseal, and named by a verification. The
 // changes add up on two followers.
 func TestChangesToTheAuditLogAreFound(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	honest, victims := c.Leader(), c.Followers()
@@ -271,7 +272,6 @@ func findingsOf(logs []wire.AuditVerdict) (findings []wire.AuditFinding) {
 
 // A lone node that is rolled back with its data agrees with itself. Only a saved checkpoint shows it.
 func TestASavedCheckpointShowsARollback(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	n, copies := fixture.NodeWithKeys(t), t.TempDir()
 	older := activeLog(t, n)

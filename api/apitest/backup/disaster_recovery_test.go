@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 import (
@@ -16,7 +18,6 @@ import (
 // compromised keys. The restore does not bring those keys back, and all old tokens are invalid. The
 // remaining keys are unusable until an operator re-enables them. New nodes join normally.
 func TestDisasterRestoreRebuildsCluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2))
 	old := c.Leader()
@@ -114,7 +115,6 @@ func TestDisasterRestoreRebuildsCluster(t *testing.T) {
 // A restored node and its former cluster reject each other, even if the node reuses a member's ID
 // and address.
 func TestTheFormerClusterIsRefused(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	backup := fixture.WriteFile(t, filepath.Join(t.TempDir(), "b.snapshot"), fixture.SaveBackup(t, c.Leader()))
@@ -160,7 +160,6 @@ func TestTheFormerClusterIsRefused(t *testing.T) {
 // Restoring a backup needs no shares if the configured auto-unseal provider is available. Without
 // the provider, recovery shares can be used instead.
 func TestDisasterRestoreWithAutoUnseal(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	dir, wrap, unwrap := fixture.FakeHSM(t)
 	block := fixture.ExecSeal([]string{wrap, "to wrap"}, []string{unwrap}, `name = "module/1"`)
@@ -235,7 +234,6 @@ func TestTombstoneEndpointsNeedSudo(t *testing.T) {
 // backup. The test uses two JWTs. The first belongs to a blocked application that is not in the
 // backup. The second has a longer TTL than any profile in the backup allows.
 func TestTombstonesCoverJWTsIssuedAfterBackup(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	old := apitest.New(t, apitest.Shares(3, 2), apitest.Durability("os"))
 	fixture.NewIssuerWithProfile(old, "acme", "ES256", object{"ttl": "1m", "max_ttl": "1m"})

@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 type object = map[string]any

@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 import (
@@ -35,7 +37,6 @@ func withoutPort(t *testing.T, n *apitest.Node) {
 // After the permanent loss of a majority, the recovered survivor keeps its acknowledged writes,
 // accepts new members, and refuses the lost nodes if they return.
 func TestASurvivorRecoversTheCluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	survivor, lost := c.Followers()[0], []*apitest.Node{}
@@ -136,7 +137,6 @@ func TestAnEmptyDirectoryIsNotRecovered(t *testing.T) {
 // The test then runs a second recovery that keeps only one survivor. The excluded node is refused
 // until its data is wiped.
 func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 5)
 	behind := c.Followers()[0]
@@ -222,7 +222,6 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 // One voter is rolled back to an old copy of its data, so a majority loses an acknowledged write.
 // The node that still has the write must detect the conflict and exit.
 func TestRolledBackVoterIsDetected(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	keeps, old, absent := c.Leader(), c.Followers()[0], c.Followers()[1]
@@ -263,7 +262,6 @@ func TestRolledBackVoterIsDetected(t *testing.T) {
 
 // A recovery that cannot write to the data directory reports the error and audits its failure.
 func TestAFailedRecoveryIsAudited(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	survivor, lost := c.Leader(), c.Followers()

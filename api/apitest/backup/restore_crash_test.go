@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 import (
@@ -39,7 +41,6 @@ func stagedPieces(n *apitest.Node) int {
 // A node is killed while a restore is being staged or committed. The restore must be atomic,
 // identical on every node, and consistent with the response to the caller.
 func TestRestoreIsAtomicAcrossKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	root := c.Nodes[0].Root()
@@ -109,7 +110,6 @@ func TestRestoreIsAtomicAcrossKills(t *testing.T) {
 // Concurrent restores either run in sequence or are refused as overloaded. All nodes end in the
 // same state.
 func TestTwoRestoresAtOnce(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()
@@ -144,7 +144,6 @@ func TestTwoRestoresAtOnce(t *testing.T) {
 
 // A restore has no effect if the client disconnects before the upload completes.
 func TestAbortedRestoreUploadHasNoEffect(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t)
 	fillState(n, 6)
@@ -181,7 +180,6 @@ func (c *cutReader) Read(p []byte) (int, error) {
 
 // A restore is refused during staging if the disk is full, and succeeds once space is freed.
 func TestARestoreOnAFullDisk(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	mount := fixture.Tmpfs(t, "160m")
 	n := apitest.New(t, apitest.DataDir(filepath.Join(mount, "data")))

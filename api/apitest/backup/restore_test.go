@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 import (
@@ -24,7 +26,6 @@ func generation(n *apitest.Node) string {
 // Restoring an old backup brings back deleted definitions, such as policies, roles and profiles. It
 // never undoes a revocation or destruction on any node, even with force.
 func TestRestoreNeverUndoesRevocations(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	n, root := c.Leader(), c.Nodes[0].Root()

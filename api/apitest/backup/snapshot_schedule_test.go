@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 import (
@@ -27,7 +29,6 @@ func scheduledNode(t *testing.T, dir string) *apitest.Node {
 // Scheduled snapshots are valid. Retention deletes the oldest ones and leaves unrelated files
 // alone.
 func TestScheduledSnapshotsAreKept(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	other := fixture.SaveBackup(t, apitest.New(t))
@@ -89,7 +90,6 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 
 // Killing the node never leaves a partial file with the name of a complete snapshot.
 func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
@@ -122,7 +122,6 @@ func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 // A backup writes an audit record, which leads to a checkpoint. That is no reason for another backup,
 // so an idle cluster comes to rest.
 func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
@@ -167,7 +166,6 @@ func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 // A clock that ran ahead can leave snapshots dated in the future. Retention must delete those
 // rather than the snapshots that were really taken later.
 func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)

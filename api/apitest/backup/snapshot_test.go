@@ -1,3 +1,5 @@
+//go:build slow
+
 package backup_test
 
 import (
@@ -130,7 +132,6 @@ func TestSnapshotIsEncryptedAndAudited(t *testing.T) {
 
 // A backup from any node includes all previously acknowledged writes.
 func TestEveryNodeGivesSnapshots(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	for i, n := range c.Followers() {
@@ -234,7 +235,6 @@ func TestRestoreWithoutChanges(t *testing.T) {
 // If a backup is too large to restore into a running cluster, the save, verify and restore
 // responses all say so. The backup can still be restored into an empty data directory.
 func TestOversizedBackup(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	c := apitest.NewCluster(t, 1, apitest.Limit(testhook.MaxRestorable, 512<<10))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -70,7 +72,6 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 // Every node reports the leader's view of node health. With cleanup enabled, the leader removes a
 // dead node exactly once, but never goes below min_quorum.
 func TestDeadNodesAreCleanedUp(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 4, apitest.Limit(testhook.MinDeadAfter, int64(time.Second)))
 	root := c.Nodes[0].Root()

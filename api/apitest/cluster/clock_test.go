@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -13,7 +15,6 @@ import (
 // A wrong clock on any one node does not expire credentials early, and revocations made through
 // that node take effect on the others.
 func TestNodesWithWrongClocks(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()
@@ -85,7 +86,6 @@ func TestNodesWithWrongClocks(t *testing.T) {
 // follower. This case is hard because the leader cannot tell which of the two clocks is wrong. Raft
 // does not replace the leader either, because the two nodes still form a quorum.
 func TestLeaderWithWrongClockTransfersToOnlyFollower(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	w := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 3, apitest.Clocked(), apitest.In(w))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -58,7 +60,6 @@ func TestEveryNodeOfAClusterServes(t *testing.T) {
 // Scheduled work runs once per cluster, across leader changes. A deleted key is destroyed even if
 // the leader that deleted it is gone, and a new leader does not repeat an automatic rotation.
 func TestScheduledWorkRunsOncePerCluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	leader, root := c.Leader(), c.Nodes[0].Root()
@@ -126,7 +127,6 @@ func TestScheduledWorkRunsOncePerCluster(t *testing.T) {
 // A token or key is created on one node and used at once on the others. A lagging node may return
 // 503, but must never claim that the token or key does not exist.
 func TestLaggingNodeNeverReportsNotFound(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()
@@ -164,7 +164,6 @@ func TestLaggingNodeNeverReportsNotFound(t *testing.T) {
 
 // Concurrent rotations of one key through all nodes either succeed or return a retryable error.
 func TestConcurrentRotationsThroughAllNodes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()
@@ -186,7 +185,6 @@ func TestConcurrentRotationsThroughAllNodes(t *testing.T) {
 // Mounts are changed through a follower. Every node agrees at once, after a restart, and after the
 // restore of a backup that predates the changes.
 func TestMountsInACluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root, followers := c.Nodes[0].Root(), c.Followers()

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -20,7 +22,6 @@ type laggingReplica struct {
 }
 
 func newLaggingReplica(t *testing.T) laggingReplica {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Hooked(), fixture.AllowLoopback())
 	l := laggingReplica{c, c.Nodes[0], c.Add("replica", apitest.Hooked(), fixture.AllowLoopback())}
@@ -155,7 +156,6 @@ func TestARevokedTokenIsDeniedAtANodeThatCatchesUpSlowly(t *testing.T) {
 
 // A node reports missing policies only from feature level 11, so a creation must wait until every node knows of that level.
 func TestANewPolicyWaitsForANodeThatMissedTheLevel(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Limit(testhook.FeatureLevel, 10))
 	l, absent := laggingReplica{c, c.Nodes[0], c.Add("replica", apitest.Hooked())}, c.Add("absent")

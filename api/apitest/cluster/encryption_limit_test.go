@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -97,7 +99,6 @@ func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 // key is rotated exactly once, and early enough that no request is refused. This holds even if the
 // leader is killed.
 func TestEncryptionLimitHoldsAcrossNodes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Limit(testhook.EncryptionBlock, encryptionBlock*encryptionWeight), apitest.Limit(testhook.EncryptionsPerBlock, encryptionBlock))
 	root := c.Nodes[0].Root()

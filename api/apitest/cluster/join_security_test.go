@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -53,7 +55,6 @@ func (b *joinProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // A joining node never reveals its join token, either to an impostor or to a relaying proxy. It
 // rejects a response that was tampered with.
 func TestJoiningNodeNeverRevealsJoinToken(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	first := c.Nodes[0]
@@ -141,7 +142,6 @@ func joinProof(t *testing.T, token string, said ...string) []byte {
 // Replaying a used join token neither undoes a demotion nor lets another key take over the node's
 // identity.
 func TestAUsedJoinTokenChangesNothing(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	first, root := c.Nodes[0], c.Nodes[0].Root()
@@ -187,7 +187,6 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 
 // Unauthenticated join requests produce a bounded number of audit records.
 func TestUnauthenticatedJoinsDoNotFillAuditLog(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t)
 	token := "sgj1.abc." + strings.Repeat("A", 43) + "." + strings.Repeat("A", 43)
@@ -216,7 +215,6 @@ func TestUnauthenticatedJoinsDoNotFillAuditLog(t *testing.T) {
 // A follower that rejects a join request audits the failure itself, because the request may never
 // reach the leader.
 func TestAFollowerAuditsAFailedAdmission(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	follower := apitest.NewCluster(t, 3).Followers()[0]
 	r := follower.DoRetrying("POST", "sys/storage/raft/admit", "", object{"token_id": "unknown", "node_id": "n9"})

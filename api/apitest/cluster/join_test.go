@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -25,7 +27,6 @@ func retryJoin(leader, tokenFile, caFile string) string {
 // A node configured with retry_join joins as soon as its token file exists and has private
 // permissions. It needs no restart, and can join through any member.
 func TestRetryJoin(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
 	follower := c.Followers()[0]
@@ -61,7 +62,6 @@ func TestRetryJoin(t *testing.T) {
 
 // Over TLS, a node joins only through a server whose certificate chains to the configured CA.
 func TestRetryJoinOverTLS(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	cert, key := fixture.Certificate(t)
 	other, _ := fixture.Certificate(t)
@@ -90,7 +90,6 @@ func TestRetryJoinOverTLS(t *testing.T) {
 // Joining requires an unused token that this cluster issued for this node. A node joins only the
 // cluster that issued its token.
 func TestJoinRefusals(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	a, b := apitest.NewCluster(t, 1), apitest.NewCluster(t, 1)
 	first := a.Nodes[0]
@@ -144,7 +143,6 @@ func TestJoinRefusals(t *testing.T) {
 // A removed node cannot rejoin with its original token, even after another node with the same ID
 // has joined and been removed.
 func TestRemovedNodeCannotReuseJoinToken(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Durability("os"))
 	first := c.Nodes[0]
@@ -180,7 +178,6 @@ func TestRemovedNodeCannotReuseJoinToken(t *testing.T) {
 
 // sys/ha-status and sys/leader name the leader on every node.
 func TestHAStatus(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
 	leader := c.Leader()
@@ -216,7 +213,6 @@ func TestHAStatus(t *testing.T) {
 // If an operator passes a secret join token where the token's ID is expected, the secret is not
 // logged.
 func TestJoinTokenPassedAsIDIsNotLogged(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	n, token := c.Nodes[0], c.JoinToken("late", false)
@@ -231,7 +227,6 @@ func TestJoinTokenPassedAsIDIsNotLogged(t *testing.T) {
 
 // Any node can list join tokens, without their secrets, and revoke them.
 func TestJoinTokensAreListedAndRevoked(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
 	leader, f, root := c.Leader(), c.Followers()[0], c.Nodes[0].Root()

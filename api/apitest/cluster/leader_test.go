@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -20,7 +22,6 @@ func serves(n *apitest.Node) bool {
 }
 
 func TestLeaderThatGrantsNoLeasesHandsOver(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	network := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 3, apitest.In(network), apitest.Durability("os"))
@@ -69,7 +70,6 @@ func TestLeaderThatGrantsNoLeasesHandsOver(t *testing.T) {
 
 // A sole voter cannot hand over, so the fault lasts and every report can be checked.
 func TestUnreachableLeaderIsReported(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	network := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 1, apitest.In(network), apitest.Durability("os"))
@@ -107,7 +107,6 @@ func TestUnreachableLeaderIsReported(t *testing.T) {
 // follower completes the write through the next leader instead of timing out or reporting an
 // unknown outcome.
 func TestForwardedWriteSurvivesFrozenLeader(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root, home, through, third := c.Nodes[0].Root(), c.Leader(), c.Followers()[0], c.Followers()[1]
@@ -182,7 +181,6 @@ func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key str
 // A node loses and regains leadership so quickly that it does not notice, and no write happens in
 // between. It must still act as a new leader and grant serving leases under the new raft term.
 func TestReelectedLeaderGrantsLeasesInNewTerm(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	home, away := c.Leader(), c.Followers()[0]
@@ -197,7 +195,6 @@ func TestReelectedLeaderGrantsLeasesInNewTerm(t *testing.T) {
 // must have higher sequence numbers than those of the interim leader. A command with a stale number
 // would halt every node, even after a restart.
 func TestFrozenLeaderIsReelected(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	for i := range 2 {
@@ -238,7 +235,6 @@ func stopAndLead(t *testing.T, c *apitest.Cluster, i int) {
 // A node that becomes leader drops the read lease that the previous leader granted it. It gets a
 // new lease one round trip later. Requests that arrive in between wait instead of failing.
 func TestANewLeaderRefusesNoRequest(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
 	const transfers = 8

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -38,7 +40,6 @@ func (q racer) acknowledged(t *testing.T, c *apitest.Cluster) apitest.Reply {
 // Two concurrent, acknowledged changes both take effect, whether they go to one node or two.
 // Requests to the third node use HTTP/2.
 func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	const tries = 12
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"), apitest.TLS(fixture.Certificate(t)))
@@ -150,7 +151,6 @@ path "jwt/*" { capabilities = ["create"] }`})
 // Concurrent changes to one record through two nodes both succeed, as they would on a single node.
 // Neither client has to retry.
 func TestConcurrentUpdatesThroughTwoNodes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	const tries = 10
 	c := apitest.NewCluster(t, 3)
@@ -207,7 +207,6 @@ func TestConcurrentUpdatesThroughTwoNodes(t *testing.T) {
 
 // All nodes create the same key at once. One key results, and it decrypts every ciphertext.
 func TestUpsertsThroughAllNodesMakeOneKey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader := c.Leader()

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -31,7 +33,6 @@ func member(t *testing.T, n *apitest.Node, id string) map[string]any {
 // Any node accepts a membership change and forwards it to the leader. Both the receiving node and
 // the leader audit the change.
 func TestMembersAreChangedFromAnyNode(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	followers := c.Followers()
@@ -88,7 +89,6 @@ func wantTwoRecords(t *testing.T, operation string, asker, leader *apitest.Node)
 
 // Leadership is transferred to the requested node, and never to one that cannot serve.
 func TestLeadershipIsTransferred(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()
@@ -117,7 +117,6 @@ func TestLeadershipIsTransferred(t *testing.T) {
 
 // Any node, including the leader, can be removed permanently, as long as a quorum remains.
 func TestNodesAreRemoved(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root, leader, f := c.Nodes[0].Root(), c.Leader(), c.Followers()
@@ -165,7 +164,6 @@ func TestNodesAreRemoved(t *testing.T) {
 // A voter cannot be removed or demoted if too few of the remaining voters are reachable to commit
 // the change.
 func TestVoterRemovalNeedsReachableQuorum(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root, leader, f := c.Nodes[0].Root(), c.Leader(), c.Followers()
@@ -191,7 +189,6 @@ func TestVoterRemovalNeedsReachableQuorum(t *testing.T) {
 // A node that restarts with a new cluster address rejoins, although the leader still dials the old
 // one. The test moves a follower and then the leader.
 func TestNodeRejoinsWithNewClusterAddress(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	for _, n := range []*apitest.Node{c.Followers()[0], c.Leader()} {
@@ -213,7 +210,6 @@ func TestNodeRejoinsWithNewClusterAddress(t *testing.T) {
 // A sealed node learns that a member has joined, and remembers the member after a restart. The
 // sealed node has to ask the cluster which membership record in its raft log is current.
 func TestSealedNodeTracksMembership(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	f, root := c.Followers(), c.Nodes[0].Root()
@@ -239,7 +235,6 @@ func TestSealedNodeTracksMembership(t *testing.T) {
 // A non-voting replica that was removed while down learns of its removal after it restarts. Unlike
 // a voter, it cannot find out from refused vote requests.
 func TestReplicaLearnsOfRemovalAfterRestart(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	first, root := c.Nodes[0], c.Nodes[0].Root()

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -28,7 +30,6 @@ func awaitServers(t *testing.T, c *apitest.Cluster, n *apitest.Node, label strin
 }
 
 func TestNodesReportLeaseClockDiskAndUnsealProgress(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2), apitest.Clocked())
 	asked, sealed := c.Nodes[1], c.Nodes[2]
@@ -81,7 +82,6 @@ func TestSealStatusNamesTheCountedShares(t *testing.T) {
 
 // Each node has a directory of its own. n1 writes a backup, n2 then leads and fails, and n3 is asked.
 func TestScheduledSnapshotsAreReportedAtAnyNode(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
@@ -126,7 +126,6 @@ func TestScheduledSnapshotsAreReportedAtAnyNode(t *testing.T) {
 }
 
 func TestNodesOfTheLastReleaseHaveNoDetails(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2, apitest.Runs(fixture.ReleasedAtLevel1.Path(t)))
 	upgraded := c.Nodes[1]

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -12,7 +14,6 @@ import (
 // revocation barrier. A retry of an in-flight revocation must wait too, because a partitioned node
 // may still accept the token.
 func TestRetriedRevocationWaitsForRevocationBarrier(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	network := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 3, apitest.In(network))
@@ -52,7 +53,6 @@ func TestRetriedRevocationWaitsForRevocationBarrier(t *testing.T) {
 // Revoking an already revoked token also waits for the revocation barrier. It must not return while
 // any node still accepts the token.
 func TestNoOpRevocationWaitsForRevocationBarrier(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	net := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 3, apitest.In(net))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -16,7 +18,6 @@ import (
 // An SDK client with three addresses sees no errors when the leader is killed and restarts sealed.
 // Every acknowledged write takes effect exactly once.
 func TestTheSDKThroughKillsOfTheLeader(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	load := fixture.NewSDKLoad(t, c, 8)
@@ -36,7 +37,6 @@ func TestTheSDKThroughKillsOfTheLeader(t *testing.T) {
 // An SDK client sees no errors while each node, including the leader, is restarted gracefully in
 // turn.
 func TestTheSDKThroughARollingRestart(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	load := fixture.NewSDKLoad(t, c, 8)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -74,7 +76,6 @@ func listedBy(n *apitest.Node, id string) string {
 // Three nodes with the same retry_join and auto-unseal need one init and one token file. After that,
 // wiped nodes come back by themselves, and nobody else gets in.
 func TestClusterFormsAndHealsItself(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	external, volume := fixture.NewExternalKMS(t), secretVolume(t.TempDir())
 	c := apitest.NewPeers(t, 3, volume.file(), apitest.SealedBy(external.HCL()))
@@ -200,7 +201,6 @@ func checkLogsAfterReplacements(t *testing.T, n *apitest.Node) {
 // A standing token outlasts a rekey and autopilot's cleanup. It does not outlast a restore of an older
 // backup, and does not undo a demotion or a quorum recovery.
 func TestStandingJoinTokenThroughOperations(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	volume := secretVolume(t.TempDir())
 	c := apitest.NewPeers(t, 4, volume.file(), apitest.Limit(testhook.MinDeadAfter, int64(time.Second)))
@@ -276,7 +276,6 @@ func TestStandingJoinTokenThroughOperations(t *testing.T) {
 
 // Below feature level 9 there are no standing tokens, since older members could not read one.
 func TestStandingJoinTokenNeedsItsLevel(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	older := apitest.Limit(testhook.FeatureLevel, 8)
 	c := apitest.NewCluster(t, 1, older)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -16,7 +18,6 @@ import (
 
 // These checks of a cluster's HTTP behaviour share one cluster.
 func TestClusterHTTPResponses(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
 	noFalseNegative(t, c)

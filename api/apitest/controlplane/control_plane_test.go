@@ -1,3 +1,5 @@
+//go:build slow
+
 package controlplane_test
 
 import (
@@ -29,7 +31,7 @@ const (
 
 // The whole page, on one control plane: the move, rotations, a sealed Signet, a rebuilt one, and the way back.
 func TestControlPlane(t *testing.T) {
-	if !testing.Short() && os.Geteuid() != 0 {
+	if os.Geteuid() != 0 {
 		t.Skip("kubeadm needs root")
 	}
 	h := newHost(t, 3, "kube-apiserver", "etcd", "kubeadm", "kubectl", "unshare", "setpriv")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package controlplane_test
 
 import (
@@ -44,9 +46,6 @@ type host struct {
 
 func newHost(t *testing.T, nodes int, programs ...string) *host {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs a second build")
-	}
 	for _, p := range programs {
 		if _, err := exec.LookPath(p); err != nil {
 			t.Skipf("%s is not installed", p)

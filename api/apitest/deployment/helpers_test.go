@@ -1,3 +1,5 @@
+//go:build slow
+
 package deployment_test
 
 import (
@@ -23,9 +25,6 @@ func must(t *testing.T, err error) {
 
 func need(t *testing.T, programs ...string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs a second build")
-	}
 	for _, p := range programs {
 		if _, err := exec.LookPath(p); err != nil {
 			t.Skipf("%s is not installed", p)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package foreign
 
 import (
@@ -88,9 +90,6 @@ func (s *mockServer) post(path string, form url.Values) string {
 }
 
 func TestMockServerRotatesHangsAndComesBack(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts npm, Node.js and a cluster")
-	}
 	t.Parallel()
 	idp := startMockServer(t)
 	c := apitest.NewCluster(t, 3, apitest.Settings("outbound { allow_loopback = true }"))

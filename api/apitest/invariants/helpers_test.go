@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 type object = map[string]any

@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -16,7 +18,6 @@ import (
 // normally gets a replay of the first response. There is no replay if the write issued a credential
 // or revoked the caller's token.
 func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.SealedBy(fixture.ROT13Seal()), fixture.AllowLoopback())
 	effects := func() int {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -53,7 +55,6 @@ func (r *rotator) run(n *apitest.Node) {
 // sign. The same shares must still unseal the node. Every acknowledged rotation and write must
 // survive, whichever key version encrypted it.
 func TestBarrierRotationSurvivesKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	rounds := 10
 	if apitest.Long() {
@@ -116,8 +117,6 @@ func killRepeatedly(t *testing.T, n *apitest.Node) {
 	rounds := 3
 	if apitest.Long() {
 		rounds = 50
-	} else if testing.Short() {
-		rounds = 2
 	}
 	done := map[string]int{} // operation name → number of acknowledged requests
 	for round := range rounds {
@@ -145,7 +144,6 @@ func killRepeatedly(t *testing.T, n *apitest.Node) {
 // Stopping or sealing a node under load loses no acknowledged write. The node is never killed here,
 // so CheckAll also requires the audit log to hold the outcome of every write that began.
 func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	done := map[string]int{}

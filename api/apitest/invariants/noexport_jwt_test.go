@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -13,7 +15,6 @@ import (
 // No issuer endpoint returns a private key or shared secret. The test calls every issuer route with
 // every method and key type, and fetches the public documents.
 func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	algs := []string{"ES256", "ES384", "ES512", "RS256", "PS256", "EdDSA", "Ed25519", "HS256", "HS384", "HS512", "ML-DSA-44"}

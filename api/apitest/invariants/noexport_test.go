@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -21,7 +23,6 @@ import (
 // No endpoint returns a private key in any encoding. The test calls every route with every method,
 // every kind of key and a valid body.
 func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
@@ -299,7 +300,6 @@ func privateDER(der []byte) bool {
 
 // fixture.KeyScanner and privateForms both detect a planted private key.
 func TestScannersDetectPlantedPrivateKey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys())
 	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})

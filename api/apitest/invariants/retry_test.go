@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -16,7 +18,6 @@ import (
 // Clients retry unanswered requests with the same idempotency key while the node is killed
 // repeatedly. Every request takes effect exactly once.
 func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	rounds := 5
 	if apitest.Long() {

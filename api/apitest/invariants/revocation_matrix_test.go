@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -31,7 +33,6 @@ type caseEnv struct {
 // Every kind of revocation is in effect on all nodes when the request returns. It stays in effect
 // after a restart and after restoring an older backup.
 func TestRevocationsHoldAcrossNodesRestartAndRestore(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
 	w := caseEnv{t: t, n: c.Leader(), root: c.Nodes[0].Root()}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -42,7 +44,6 @@ func encrypts(typ string) bool {
 // belong. No share, token or key may then appear in a file, in the server log, or in any response
 // except the one that issued it.
 func TestNoSecretLeaks(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2), apitest.RecordKeys(), apitest.Durability("os"))
 	w := &watcher{n: n, t: t}
@@ -454,7 +455,6 @@ func (w *watcher) wrongShares() {
 // Audit records of unauthenticated requests contain no secrets. Such records are rate limited per
 // address, so each request comes from its own address to make sure that it is recorded.
 func TestUnauthenticatedAuditRecordsHoldNoSecret(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2))
 	n.TrackSecret("a share in base64", fixture.ShareInBase64(t, n.Shares()[1]))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package invariants_test
 
 import (
@@ -240,7 +242,6 @@ func (tr *trace) has(call, file, request string) bool {
 // calls with strace. Killing the node would prove nothing, because unsynced writes survive in the
 // page cache.
 func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	strace := apitest.Tool(t, "strace")
 	c := apitest.NewCluster(t, 3)
@@ -272,7 +273,6 @@ func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 // A follower syncs a request's audit record to disk before it responds. For a write, it also syncs
 // an "intent" audit record before it forwards the write to the leader.
 func TestFollowerAuditsBeforeResponding(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	strace := apitest.Tool(t, "strace")
 	c := apitest.NewCluster(t, 3)

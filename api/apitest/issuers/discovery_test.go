@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -185,7 +187,6 @@ func TestIssuerDocumentsHonorETag(t *testing.T) {
 
 // An HMAC issuer publishes an empty key set.
 func TestSymmetricIssuersPublishNothing(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.RecordKeys())
 	for _, alg := range []string{"HS256", "HS384", "HS512"} {

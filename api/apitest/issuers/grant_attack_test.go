@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -17,7 +19,6 @@ import (
 // Each subtest tries a known attack on codes and refresh tokens, and shows that the rule against it
 // holds. For each, a patch in scripts/mutations.d removes that rule.
 func TestAttack(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	// These subtests share a node, one after the other. Each has users of its own.
 	shared := sync.OnceValue(func() *apitest.Node {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -20,7 +22,6 @@ import (
 // token, even while leaders are killed. There are 1,000 ends if the test is run by its name or with
 // SIGNET_TEST_LONG=1.
 func TestGrantEndsEverywhere(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	ends, kills, workers := 30, 1, 5
 	if apitest.Long() || strings.Contains(flag.Lookup("test.run").Value.String(), "GrantEndsEverywhere") {
@@ -200,7 +201,6 @@ func (run *grantEndsRun) judge(p grantEndsProbe, r apitest.Reply) {
 // A backup cannot tell which codes and refresh tokens were used after it. A disaster-recovery restore
 // therefore ends every family. Clients and consent stay, unless the tombstones show a withdrawal.
 func TestDisasterRestoreEndsFamiliesAndKeepsGrants(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Durability("os"))
 	old := guardIssuer(c.Nodes[0])

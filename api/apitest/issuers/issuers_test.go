@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -54,7 +56,6 @@ func TestAnIssuerHasItsDefaults(t *testing.T) {
 }
 
 func TestIssuerKeyTypePerAlgorithm(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	for alg, typ := range map[string]string{

@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -223,7 +225,6 @@ func TestForgedTokensAreNotActive(t *testing.T) {
 }
 
 func TestABatchOfTokensOverTheWire(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	fixture.NewIssuerWithProfile(n, "acme", "ES256", object{"audit_claims": []string{"sub"}})
@@ -295,7 +296,6 @@ func TestABatchOfTokensOverTheWire(t *testing.T) {
 
 // JWTs remain valid after the node is killed and restarted. They never appear in its files or logs.
 func TestJWTsSurviveKill(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t)
 	fixture.NewIssuerWithProfile(n, "acme", "EdDSA", object{"audit_claims": []string{"sub"}})

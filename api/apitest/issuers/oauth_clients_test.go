@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -37,7 +39,6 @@ type oauthLib struct {
 // With -v, the test logs a table of the results.
 func TestOAuthClients(t *testing.T) {
 	t.Parallel()
-	apitest.SkipIfShort(t, "starts npm, Node.js and Python")
 	cert, key := fixture.Certificate(t)
 	issuer := newOAuthLibIssuer(t, cert, key)
 

@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -219,7 +221,6 @@ func TestRecipientsOfEncryptedTokens(t *testing.T) {
 }
 
 func TestAnIssuerHasUpTo256Profiles(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	fixture.NewIssuer(t, n, "acme", nil)

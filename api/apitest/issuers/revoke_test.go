@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -18,7 +20,6 @@ const inactive = `{"active":false}` + "\n"
 // A revoked token is rejected immediately. It stays rejected after a kill, after a restart, and
 // after the node loads a raft snapshot.
 func TestRevokedTokensStayRevoked(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t)
 	fixture.NewIssuerWithProfile(n, "acme", "ES256", object{"max_ttl": "2h"})
@@ -102,7 +103,6 @@ func TestRevocationsBelongToOneIssuer(t *testing.T) {
 // A single-use token is reported active at most once, even when the node is killed during 64
 // concurrent verifications.
 func TestSingleUseHoldsAcrossKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	fixture.NewIssuerWithProfile(n, "acme", "ES256", object{})
@@ -181,7 +181,6 @@ func TestATokenInPlaceOfAJTI(t *testing.T) {
 // issued after it. This must hold on every node, even if the nodes' clocks differ within the
 // tolerated skew.
 func TestRevocationsWhileClocksDiffer(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	root, leader := c.Nodes[0].Root(), c.Leader()

@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -145,7 +147,6 @@ func (b *issuerLoad) change(ctx context.Context) {
 // Keys rotate while the node is killed and restarted. Every token must still verify for its whole
 // lifetime at any verifier that caches the JWKS according to HTTP's rules.
 func TestEveryTokenVerifiesWhileKeysRotate(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	issuers, lasts, kills := 5, 14*time.Second, 2

@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuers_test
 
 import (
@@ -49,7 +51,6 @@ func signed(t *testing.T, n *apitest.Node, name string) (token, kid string) {
 // The test follows a rotation from publishing the new key to removing the old one, and checks the
 // JWKS, the signing key, verification and the audit log.
 func TestARotationFromPublicationToRemoval(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	newFastIssuer(n, "acme")
@@ -122,7 +123,6 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 // A new key version's activation time passes while the node is down or sealed. The node activates
 // the version once it is serving again, and never before the scheduled time.
 func TestMissedActivationRunsAfterDowntime(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t)
 	newFastIssuer(n, "acme")
@@ -150,7 +150,6 @@ func TestMissedActivationRunsAfterDowntime(t *testing.T) {
 }
 
 func TestIssuerRotationCancelAndRestart(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	newFastIssuer(n, "acme")
@@ -173,7 +172,6 @@ func TestIssuerRotationCancelAndRestart(t *testing.T) {
 }
 
 func TestIssuerAutoRotation(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	newFastIssuer(n, "acme")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package issuerversions
 
 import (
@@ -64,9 +66,6 @@ func (v *cachingVerifier) check(ctx context.Context, token string) (string, erro
 // The leader is killed while a version of another algorithm is pending, and again once one signs. Clients
 // go on signing at all nodes, and verify each new token and their first.
 func TestNoTokenFailsThroughAChangeOfAlgorithm(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for lead times and elections")
-	}
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
 	server{c.Leader(), t}.issuer("acme", object{})

@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -116,7 +118,6 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 // The standard library verifies every kind of signature against the published public key. The
 // daemon then verifies each one too, and rejects tampered copies.
 func TestSignaturesVerifyInStdlib(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	message := []byte("a message that is longer than any digest, so that a missing hash shows: 0123456789")

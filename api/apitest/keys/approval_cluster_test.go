@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -12,7 +14,6 @@ import (
 )
 
 func TestApprovalCountsAcrossNodes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	k := newRuledKey(t, c.Leader())
@@ -44,7 +45,6 @@ func TestApprovalCountsAcrossNodes(t *testing.T) {
 
 // A node that doesn't know approval rules would sign without checking them.
 func TestApprovalRuleWaitsForOlderNodes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Limit(testhook.FeatureLevel, 10))
 	n := c.Add("newer")

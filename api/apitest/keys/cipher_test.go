@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -48,7 +50,6 @@ func referenceAEAD(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD
 }
 
 func TestCiphersMatchIndependentImplementations(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	for _, typ := range ciphers() {

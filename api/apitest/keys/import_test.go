@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -23,7 +25,6 @@ import (
 // The wrapping key for key imports is generated on first use. All callers get the same key for the
 // life of the cluster.
 func TestThereIsOneWrappingKey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := apitest.New(t)
 	o := fixture.NewImporter(t, n)
@@ -78,7 +79,6 @@ func TestThereIsOneWrappingKey(t *testing.T) {
 
 // An imported key keeps its public key and verifies signatures made before the import.
 func TestImportedKeyVerifiesEarlierSignatures(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)
@@ -143,7 +143,6 @@ func TestImportedKeyVerifiesEarlierSignatures(t *testing.T) {
 }
 
 func TestImportRejectsInvalidKeys(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)
@@ -240,7 +239,6 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 // An issuer with an imported key verifies tokens that the key signed before the import. The
 // issuer's new tokens verify against the same public key.
 func TestImportedIssuerKeyVerifiesEarlierTokens(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)

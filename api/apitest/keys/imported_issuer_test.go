@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -18,7 +20,6 @@ import (
 // typ header. Revoking such a token lasts until it expires, even if the node is killed or the
 // issuer is recreated under another name.
 func TestPreImportTokens(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)
@@ -97,7 +98,6 @@ func TestATokenOutlivesItsProfile(t *testing.T) {
 // Other JWT libraries often omit kid or typ, and encode scopes, audiences and times differently.
 // Verification, introspection, gateway authorization and revocation all handle such tokens.
 func TestThirdPartyJWTFormats(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)
@@ -152,7 +152,6 @@ func TestThirdPartyJWTFormats(t *testing.T) {
 // keep verifying until their tokens have expired. A token cannot select a different key or
 // algorithm.
 func TestKeySelectionWithoutKID(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)
@@ -204,7 +203,6 @@ func TestKeySelectionWithoutKID(t *testing.T) {
 // Some JWT libraries put scopes in an "scp" claim. A caller may add that claim to a token that
 // Signet signs, but gains no scope from it.
 func TestCallerScpClaimGrantsNoScope(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)
@@ -222,7 +220,6 @@ func TestCallerScpClaimGrantsNoScope(t *testing.T) {
 // An issuer with an imported key may keep its previous "iss" value, which is often a plain name or
 // an internal URL. An issuer with a generated key needs an https URL.
 func TestImportedIssuerAllowsAnyIss(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -16,7 +18,6 @@ import (
 // Tokens that an imported key signed outside Signet can be revoked. Marking the key as compromised
 // also invalidates them.
 func TestRevocationsUnderImportedKeys(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := fixture.NewImporter(t, n)

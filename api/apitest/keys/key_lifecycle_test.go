@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -157,7 +159,6 @@ func TestUndeleteRestoresAllKeyVersions(t *testing.T) {
 // A key is permanently destroyed when its grace period ends, even if the node is killed around that
 // time. A key that was undeleted in time survives.
 func TestKeyDestructionSurvivesKills(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys())
 	gone := func(name string) bool {
@@ -219,7 +220,6 @@ func TestKeyDestructionSurvivesKills(t *testing.T) {
 }
 
 func TestAThousandVersions(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	const many = 1000

@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -40,7 +42,6 @@ func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 // For every key type and hash, single and batched HMACs match those that the standard library
 // computes with the same key.
 func TestHMACsMatchStdlib(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	message := "a message that is longer than any digest, so that a missing hash shows: 0123456789"
@@ -179,7 +180,6 @@ func TestHMACRefuses(t *testing.T) {
 }
 
 func TestHMACKeySizeAndMinVersions(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	r := n.Must("transit/keys/mac", object{"type": "hmac", "key_size": "64"})

@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -179,7 +181,6 @@ func TestCoalescedCallsOnARealNode(t *testing.T) {
 
 // The last release cannot tell the SDK whether a batch would change a count.
 func TestCoalescedCallsOnTheLastRelease(t *testing.T) {
-	apitest.SkipIfShort(t, "builds the last release")
 	t.Parallel()
 	everyCallIsCounted(t, apitest.New(t, apitest.Durability("os"), apitest.Runs(fixture.ReleasedAtLevel1.Path(t))))
 }

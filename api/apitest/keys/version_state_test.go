@@ -1,3 +1,5 @@
+//go:build slow
+
 package keys_test
 
 import (
@@ -26,7 +28,6 @@ var legalTransitions = map[string]map[string][]string{
 // The test tries every state transition for transit keys and issuer keys. A refused transition
 // gives a reason and leaves the version unchanged.
 func TestVersionTransitionsOverHTTP(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	name := func(kind, from, to string) string { return kind + "-" + from + "-" + to }
@@ -177,7 +178,6 @@ func TestOperationsRespectVersionState(t *testing.T) {
 }
 
 func TestATransitKeyWaitsForItsLeadTime(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/web", object{"type": "ed25519"})
@@ -251,7 +251,6 @@ func TestInvalidVersionStateRequests(t *testing.T) {
 // Once the call that suspends a key version has returned, no new request gets a signature from that
 // version, even under concurrent load.
 func TestNothingIsSignedAfterASuspension(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/web", object{"type": "ed25519"})

@@ -51,12 +51,9 @@ type Cluster struct {
 
 // Start starts a cluster that ends with the test, and waits until it is ready. flags are added to those of
 // kube-apiserver. If they name a signing key or endpoint for service accounts, PublicKey is not in use.
-// The test is skipped under -short, and if a program is not on the PATH.
+// The test is skipped if a program is not on the PATH.
 func Start(t testing.TB, flags ...string) *Cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs etcd and kube-apiserver")
-	}
 	for _, program := range []string{"etcd", "kube-apiserver"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("%s is not installed", program)

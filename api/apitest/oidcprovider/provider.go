@@ -101,9 +101,6 @@ func start(t testing.TB, client object) *Provider {
 // install returns a new directory with the program and its packages.
 func install(t testing.TB) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: starts npm and Node.js")
-	}
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, program))
 	npm := exec.Command("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier", "--prefer-offline", "--engine-strict")

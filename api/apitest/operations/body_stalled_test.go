@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -31,7 +33,6 @@ func dialRawFrom(t *testing.T, n *apitest.Node, source, text string) net.Conn {
 // A client sends the first quarter of eight large request bodies and then stalls. Other clients are
 // unaffected, and the stalling client's token can still be revoked.
 func TestStalledBodiesDoNotBlockOtherTokens(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t, apitest.Durability("os"))
 	m := fixture.NewMachine(t, n, "shop", object{"token_policies": "default"})
@@ -57,7 +58,6 @@ func TestStalledBodiesDoNotBlockOtherTokens(t *testing.T) {
 
 // Stalled bodies from unauthenticated clients do not block unsealing or logins.
 func TestStalledUnauthenticatedBodiesDoNotBlockUnseal(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.Shares(3, 2))
 	m := fixture.NewMachine(t, n, "shop", object{"token_policies": "default"})
@@ -77,7 +77,6 @@ func TestStalledUnauthenticatedBodiesDoNotBlockUnseal(t *testing.T) {
 
 // A client that sends its whole body before reading still receives the error response.
 func TestARefusalOfALargeBodyIsReadable(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t, apitest.Durability("os"))
 	token := n.NewToken("default")
@@ -117,7 +116,6 @@ func TestARefusalOfALargeBodyIsReadable(t *testing.T) {
 // The test runs against a follower. Its last step, a token revocation, therefore shows that the
 // node can still forward writes to the leader.
 func TestHalfSentBodiesOverHTTP2(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.NewCluster(t, 3, apitest.TLS(fixture.Certificate(t)), apitest.Durability("os")).Followers()[0]
 	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})

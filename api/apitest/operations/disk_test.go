@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -55,7 +57,6 @@ func wantResumed(t *testing.T, n *apitest.Node) {
 // The audit log's disk fills up while clients sign. The node never returns an unaudited signature.
 // It reports the problem, and recovers automatically once space is freed.
 func TestAuditDiskFull(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	for _, durability := range []string{"sync", "os"} {
 		t.Run(durability, func(t *testing.T) {
@@ -91,7 +92,6 @@ func TestAuditDiskFull(t *testing.T) {
 
 // A node can be started, unsealed and sealed while the audit log's disk is full.
 func TestSealAndUnsealWithAuditDiskFull(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	mount := fixture.Tmpfs(t, "4m")
 	n := fixture.NodeWithKeys(t, apitest.Shares(3, 2), apitest.AuditDir(filepath.Join(mount, "audit")))
@@ -138,7 +138,6 @@ func TestSealAndUnsealWithAuditDiskFull(t *testing.T) {
 // If the audit directory is moved away, the node notices before its next response. It resumes when
 // the directory is back.
 func TestAuditDirectoryMovedAway(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	s := fixture.StartSigners(n, 3, 0)
@@ -157,7 +156,6 @@ func TestAuditDirectoryMovedAway(t *testing.T) {
 
 // If the audit directory is deleted permanently, the node starts a new log after a restart.
 func TestTheAuditLogIsDeletedPermanently(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	n.Tampers()
@@ -174,7 +172,6 @@ func TestTheAuditLogIsDeletedPermanently(t *testing.T) {
 // If another process appends to or truncates the audit log, the running node refuses requests. A
 // restart then fails with an error that names the corrupt line.
 func TestAuditLogModifiedExternally(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	content, err := os.ReadFile(n.AuditLog())
@@ -222,7 +219,6 @@ func appendTo(t *testing.T, path, text string) {
 // The data disk fills up. Signing continues, writes are refused with a clear error, and
 // acknowledged writes survive a restart.
 func TestDataDiskFull(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	mount := fixture.Tmpfs(t, "40m") // the size allows for the free space that the raft store keeps in reserve
 	n := fixture.NodeWithKeys(t, apitest.DataDir(filepath.Join(mount, "data")))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -20,7 +22,6 @@ import (
 // must have that exit code. HTML comments that begin with "test:" hold extra steps that a reader
 // would do by hand, and those that begin with "needs:" list the programs that the page requires.
 func TestDocumentedCommandsRun(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	pages, err := filepath.Glob("../../../docs/*.md")
 	if err != nil || len(pages) == 0 {

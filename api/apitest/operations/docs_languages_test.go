@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -45,7 +47,6 @@ type guide struct{ page, dir, rejections string }
 
 // newGuide skips the test unless the command that it needs succeeds.
 func newGuide(t *testing.T, page string, needs ...string) guide {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	if err := exec.Command(needs[0], needs[1:]...).Run(); err != nil {
 		t.Skipf("%q: %v", needs, err)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -75,7 +77,6 @@ func startRequest(t *testing.T, n *apitest.Node, path, body string) net.Conn {
 
 // A node stops gracefully even when it is at its connection limit.
 func TestShutdownAtConnectionLimit(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Connections(20))
 	for i := range 30 {
@@ -87,7 +88,6 @@ func TestShutdownAtConnectionLimit(t *testing.T) {
 // Clients at two IP addresses hold many idle connections or unfinished requests. This must not lock
 // out other clients. Health checks work even at the connection limit.
 func TestHeldConnectionsDoNotLockOutClients(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t, apitest.Connections(40))
 	t.Cleanup(func() { // runs after the connections are closed, which the node notices a moment later

@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -31,7 +33,6 @@ type floodRequest struct {
 // Unauthenticated clients cannot disable a node by filling its audit log. The log grows at a
 // bounded rate, every request is still counted, and an authenticated client keeps signing.
 func TestUnauthenticatedFloodDoesNotFillAuditLog(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	for name, floods := range map[string][]floodRequest{
 		"bad tokens": {{"bad tokens", 20_000, "POST", "transit/sign/web", `{"input":"aGk="}`, "sgt.nonsense", 403, "invalid_token"}},
@@ -105,7 +106,6 @@ func floodWhileSigning(t *testing.T, floods []floodRequest) {
 
 // Audit log growth is also bounded on sealed and uninitialized nodes.
 func TestFloodOnSealedOrUninitializedNode(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	for _, flood := range []struct {
 		name, path, body string

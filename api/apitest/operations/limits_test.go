@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -49,7 +51,6 @@ func requestHead(method, path, token string, length int64) string {
 
 // The server checks the token and the declared body size before it reads the body.
 func TestHeadersAreCheckedBeforeBodyIsRead(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	for _, c := range []struct {
@@ -94,7 +95,6 @@ func (e endless) Read(p []byte) (int, error) {
 // The server reserves no memory for a declared Content-Length. A client therefore cannot use up the
 // memory budget for request bodies without sending data.
 func TestContentLengthReservesNoMemory(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	for range 300 {
@@ -112,7 +112,6 @@ func TestContentLengthReservesNoMemory(t *testing.T) {
 // Request bodies share a memory budget. Requests beyond it are refused until memory is released.
 // Unauthenticated clients have a separate, small budget, so they cannot starve authenticated ones.
 func TestBodiesShareABudget(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	part := strings.Repeat(" ", fixture.Mebibyte)
@@ -169,7 +168,6 @@ func TestBodiesShareABudget(t *testing.T) {
 
 // A huge batch of empty items does not use disproportionate memory, whichever token sends it.
 func TestABatchIsBoundedWhileItIsRead(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	token := n.NewToken("default")
@@ -227,7 +225,6 @@ func TestJSONDepth(t *testing.T) {
 
 // Oversized, slow and malformed request headers are rejected.
 func TestRequestHeaderLimits(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	// Start the ten-second header timeout before t.Parallel, so that it elapses while other tests run.
 	n := apitest.New(t)
 	slow := dialRaw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ")

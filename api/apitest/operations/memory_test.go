@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -18,7 +20,6 @@ import (
 // Concurrent 20 MiB encrypt requests all succeed, some after a retry. The node's peak memory stays
 // in proportion to its memory budget for request bodies.
 func TestLargeRequestsStayWithinMemoryBudget(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	if os.Getenv("SIGNET_TEST_RACE") == "1" {
 		t.Skip("the race detector takes most of the memory")
@@ -89,7 +90,6 @@ func peakMemoryOfEncrypts(t *testing.T, body string) int {
 
 // The memory held by unread responses is bounded, and is released when the clients disconnect.
 func TestUnreadResponseMemoryIsBounded(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/box", object{"type": "xchacha20-poly1305"})

@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -22,7 +24,6 @@ import (
 
 // The readiness probe passes only on a node that takes writes, and the liveness probe on every node.
 func TestProbes(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	const readiness, liveness, asked = "sys/health?standbyok=true", "sys/seal-status", "sys/health?haunhealthycode=474&removedcode=530"
 	c := apitest.NewCluster(t, 3, apitest.Hooked())

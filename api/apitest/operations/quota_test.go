@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -178,7 +180,6 @@ func flood(t *testing.T, n *apitest.Node, got *floodResponses) time.Duration {
 // succeeds, and audit log growth and memory stay bounded. With a rate limit, all excess requests
 // get 429.
 func TestAFloodFromOneAddress(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	for name, limited := range map[string]bool{"without a rate limit": false, "with a rate limit": true} {
 		t.Run(name, func(t *testing.T) {
@@ -274,7 +275,6 @@ func checkFloodAudit(t *testing.T, n *apitest.Node, sent int64) {
 
 // Connections that trickle data do not block other clients.
 func TestAFloodOfSlowConnections(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	address := n.Address()
@@ -331,7 +331,6 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 // Two per-token rate limits, with a short and a long interval, both apply to one path. Other tokens
 // are unaffected, and the SDK honours Retry-After.
 func TestTwoRateLimitsOnOnePath(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	n.Must("sys/policies/acl/signer", object{"policy": `path "transit/sign/web" { capabilities = ["update"] }`})
@@ -396,7 +395,6 @@ func TestTwoRateLimitsOnOnePath(t *testing.T) {
 // An operator can remove a quota that locks out their own address and token, and can seal and
 // unseal in the meantime. Rate-limited requests are refused before the body is read.
 func TestQuotaLockoutIsRecoverable(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	for _, per := range []string{"source", "token"} {

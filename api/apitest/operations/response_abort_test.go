@@ -1,3 +1,5 @@
+//go:build slow
+
 package operations_test
 
 import (
@@ -17,7 +19,6 @@ import (
 // A large response to a slow reader is aborted when the token is revoked. The abort is not logged
 // as an internal error.
 func TestRevocationAbortsLargeResponse(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	cert, key := fixture.Certificate(t)
 	n := apitest.New(t, apitest.TLS(cert, key), apitest.Durability("os"))

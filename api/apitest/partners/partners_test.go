@@ -1,3 +1,5 @@
+//go:build slow
+
 // Package partners tests the recipes of docs/partners.md with other people's programs.
 package partners
 
@@ -27,9 +29,6 @@ const python = "/usr/bin/python3"
 var commandBlock = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
 
 func TestRecipes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts a node, Python and Node.js")
-	}
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/partners.md")
 	must(t, err)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package recipes
 
 import (
@@ -10,9 +12,6 @@ import (
 // libraryFiles copies the drivers to a new directory. That keeps node_modules out of the source tree,
 // and makes the files inputs of the test cache.
 func libraryFiles(t *testing.T) string {
-	if testing.Short() {
-		t.Skip("-short: starts npm, Node.js or Python")
-	}
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, os.DirFS("testdata")))
 	return dir

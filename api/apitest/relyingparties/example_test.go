@@ -1,3 +1,5 @@
+//go:build slow
+
 package relyingparties
 
 import (
@@ -81,7 +83,6 @@ func startLoginExample(t *testing.T) *loginExample {
 }
 
 func TestLoginExample(t *testing.T) {
-	skipIfShort(t)
 	t.Parallel()
 	x := startLoginExample(t)
 	t.Run("the login server refuses bad requests", x.testRefusals)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package relyingparties
 
 import (
@@ -34,12 +36,6 @@ func must(t testing.TB, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func skipIfShort(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts other programs")
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build slow
+
 package relyingparties
 
 import (
@@ -21,7 +23,6 @@ import (
 // Unmodified relying parties know the issuer only by its URL, and have the settings that
 // docs/relying-parties.md gives. The subtests run in turn, since they count the balancer's requests.
 func TestRelyingParties(t *testing.T) {
-	skipIfShort(t)
 	t.Parallel()
 	s := startSite(t)
 	t.Run("oauth2-proxy", s.testOAuth2Proxy)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -80,7 +82,6 @@ func TestInitWithAutoUnseal(t *testing.T) {
 }
 
 func TestTheExternalKMSIsDownAtTheStart(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	external := fixture.NewExternalKMS(t)
 	n := apitest.New(t, apitest.SealedBy(external.HCL()), apitest.Shares(3, 2))
@@ -158,7 +159,6 @@ func TestSharesUnsealWhileTheExternalKMSIsDown(t *testing.T) {
 // Each kind of seal misconfiguration has its own error message. Recovery shares still unseal the
 // node.
 func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	external := fixture.NewExternalKMS(t)
 	external.Must("transit/keys/other", object{"type": "aes256-gcm96"})

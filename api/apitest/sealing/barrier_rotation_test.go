@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -104,7 +106,6 @@ func TestRotationNeedsSudo(t *testing.T) {
 
 // The barrier key rotates automatically at max_operations, without waiting for the periodic check.
 func TestBarrierRotatesByUse(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	c := n.Client(n.Root())

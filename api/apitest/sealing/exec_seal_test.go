@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -44,7 +46,6 @@ func TestExecSeal(t *testing.T) {
 // An unwrap command that hangs, floods its output, fails or returns the wrong data does not unseal
 // the node. If the command prints key material, the node does not log it.
 func TestExecSealCommandFailures(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	dir, wrap, unwrap := fixture.FakeHSM(t)
 	block := func(unwrap string) string {
@@ -117,7 +118,6 @@ func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 }
 
 func TestSealConfigurationsThatAreRefused(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	dir := t.TempDir()
 	apitest.NoError(t, os.Chmod(dir, 0o700)) // make the directory private, whatever the umask is

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -15,7 +17,6 @@ import (
 
 // A cluster without any token gets a root token from three shares at a follower.
 func TestGenerateRootAfterAllTokensAreRevoked(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(5, 3), apitest.Durability("os"))
 	leader, follower := c.Leader(), c.Followers()[0]
@@ -38,7 +39,6 @@ func TestGenerateRootAfterAllTokensAreRevoked(t *testing.T) {
 
 // The client has its own network namespace, so the node sees a real remote address.
 func TestGenerateRootFromAnotherAddress(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	const host = "10.99.1.2" // of the first node in a Network
 	const address = host + ":8200"

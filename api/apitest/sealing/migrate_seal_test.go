@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -33,7 +35,6 @@ func wantMigrated(t *testing.T, r apitest.Reply, typ string, revision int, names
 // A serving node migrates its seal four times: from Shamir to transit, to transit plus exec, to
 // exec alone, and back to Shamir.
 func TestMigrations(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	external := fixture.NewExternalKMS(t)
 	n := apitest.New(t, apitest.Shares(3, 2))
@@ -153,7 +154,6 @@ func TestClusterCannotBeItsOwnTransitSeal(t *testing.T) {
 // After a kill at any step of a migration, either the old or the new seal unseals the node. Shares
 // always work.
 func TestKillInAMigration(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	external := fixture.NewExternalKMS(t)
 	n := apitest.New(t, apitest.Shares(3, 2))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -11,7 +13,6 @@ import (
 // The first rekey leaves snapshots behind, so before the second one the search finds all three
 // kinds of data. That shows that the search works.
 func TestOldSharesOpenNothingAfterRekey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(5, 3))
 	leader := c.Leader()

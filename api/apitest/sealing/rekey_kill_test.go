@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -39,7 +41,6 @@ func rekeyCrashPoints() []crashPoint {
 // shares must open every node afterwards. With SIGNET_TEST_LONG=1 there are 108 rounds, which
 // include the crash points inside the server.
 func TestKillAtEachStepOfRekey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	steps := []crashPoint{{name: "all old shares"}, {name: "last request"}, {name: "finished"}}
 	opts, passes := []apitest.Option{apitest.Shares(3, 2)}, 1

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -27,7 +29,6 @@ func awaitMissedRekey(c *apitest.Cluster, n *apitest.Node, generation int) {
 
 // A node may be cut off, sealed or down during a rekey. Afterwards it needs only the new shares.
 func TestNodeThatMissedRekey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	network := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 3, apitest.Shares(5, 3), apitest.In(network))
@@ -76,7 +77,6 @@ func TestNodeThatMissedRekey(t *testing.T) {
 // A follower that stalls while the leader sends the new root key stays unsealed. One that stays
 // frozen does not make the rekey fail.
 func TestRekeyBesideStalledFollower(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2))
 	leader, stalled := c.Leader(), c.Followers()[0]
@@ -117,7 +117,6 @@ func TestRekeyBesideStalledFollower(t *testing.T) {
 }
 
 func TestRekeyWithAutoUnseal(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	broken := filepath.Join(t.TempDir(), "broken")
 	tr := []string{fixture.Script(t, "seal", "[ ! -e "+broken+" ] && exec /usr/bin/tr A-Za-z N-ZA-Mn-za-m")}
@@ -147,7 +146,6 @@ func TestRekeyWithAutoUnseal(t *testing.T) {
 }
 
 func TestBackupsFromBeforeRekey(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Shares(3, 2))
 	n, dir := c.Nodes[0], t.TempDir()
@@ -187,7 +185,6 @@ func TestBackupsFromBeforeRekey(t *testing.T) {
 
 // Of two rekeys that finish at different nodes at the same time, exactly one takes effect.
 func TestCompetingRekeys(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
 	runs := []*fixture.RekeyRun{fixture.PrepareRekey(t, c.Nodes[0]), fixture.PrepareRekey(t, c.Nodes[1])}
@@ -217,7 +214,6 @@ func TestCompetingRekeys(t *testing.T) {
 // The leader freezes just before it is asked to switch. The response to an unverified rekey must
 // carry the new shares anyway, since they may yet take effect.
 func TestUnverifiedRekeyWithUnknownOutcome(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	for range 5 {
 		if rekeyAtFrozenLeader(t) {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -18,7 +20,6 @@ import (
 // acts as the external KMS. It issues a periodic token, as in docs/auto-unseal.md, and a token with
 // a maximum TTL.
 func TestSealTokenLifetime(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsTime)
 	t.Parallel()
 	external := fixture.NewExternalKMS(t)
 	create := func(fields object) string {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sealing_test
 
 import (
@@ -28,7 +30,6 @@ func wantCountedOrPostponed(t *testing.T, n *apitest.Node, shares ...string) {
 
 // Shares count right after a join, also those of a rekey that the new node has yet to receive.
 func TestSharesCountRightAfterJoin(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	first, n := c.Nodes[0], c.Add("n2")
@@ -49,7 +50,6 @@ func TestSharesCountRightAfterJoin(t *testing.T) {
 
 // A node that was down during a rekey counts the new shares as soon as it runs.
 func TestNewSharesCountAtNodeThatIsBehind(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	first, n := c.Nodes[0], c.Add("n2")
@@ -65,7 +65,6 @@ func TestNewSharesCountAtNodeThatIsBehind(t *testing.T) {
 
 // Without its peers, a node judges by the seal record that it has.
 func TestLoneNodeJudgesByItsOwnRecord(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Shares(1, 1))
 	first, n := c.Nodes[0], c.Add("n2")
@@ -90,7 +89,6 @@ func TestLoneNodeJudgesByItsOwnRecord(t *testing.T) {
 
 // A node that cannot catch up with a member does not call that member's shares wrong.
 func TestNodeThatStaysBehindPostponesNewShares(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	voter, ahead, behind := c.Nodes[0], c.Add("n2"), c.Add("n3")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package signingtools_test
 
 import (
@@ -194,7 +196,6 @@ func TestLosingAccessStopsTheNextSignature(t *testing.T) {
 }
 
 func TestAgentLogsInAgainWhenItsTokenExpires(t *testing.T) {
-	apitest.SkipIfShort(t, "waits for a token to expire")
 	t.Parallel()
 	h := newHost(t, apitest.New(t))
 	h.run("signet key create k --type ed25519")
@@ -230,7 +231,6 @@ trap "echo terminating" TERM; trap "exit 42" USR1; echo started; while kill -0 $
 }
 
 func needsRoot(t *testing.T) {
-	apitest.SkipIfShort(t, "needs root")
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}

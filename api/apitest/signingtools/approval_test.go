@@ -1,3 +1,5 @@
+//go:build slow
+
 package signingtools_test
 
 import (
@@ -156,7 +158,6 @@ func (h *host) startWaiting(n *apitest.Node, reason string) (sign *process, ann 
 }
 
 func TestWaitOutlastsASealedNode(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	h := newHost(t, n)

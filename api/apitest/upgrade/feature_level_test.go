@@ -1,3 +1,5 @@
+//go:build slow
+
 package upgrade_test
 
 import (
@@ -17,7 +19,6 @@ const tooOld = "this build is too old for the cluster"
 // A cluster is upgraded node by node under load. A new feature is unavailable until the last node
 // is upgraded. After that, nodes can no longer run the old build.
 func TestRollingUpgrade(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	next := apitest.Binary(t)
 	c := apitest.NewCluster(t, 3, olderRelease())
@@ -95,7 +96,6 @@ func TestRollingUpgrade(t *testing.T) {
 // refuses to start. Such a node has no membership file, so the older build must find the level in
 // the raft log.
 func TestStandaloneNodeUpgrade(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsBuild)
 	t.Parallel()
 	next := apitest.Binary(t)
 	n := apitest.New(t, olderRelease())

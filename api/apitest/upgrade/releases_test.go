@@ -22,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/fixture"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // releaseManifest is the manifest of a data directory written by an earlier release. scripts/releasedata
@@ -116,7 +117,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 		name := filepath.Base(filepath.Dir(archive)) + "/" + strings.TrimSuffix(filepath.Base(archive), ".tar.gz")
 		t.Run(name, func(t *testing.T) {
 			if name != "v0.4.0/snapshot" {
-				apitest.SkipIfShort(t, apitest.NeedsProcesses)
+				testtier.SkipIfQuick(t, "starts many processes")
 			}
 			t.Parallel()
 			dir := filepath.Join(t.TempDir(), "release")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package upgrade_test
 
 import (
@@ -35,7 +37,6 @@ func wrappingDuringUpgrade(t *testing.T, upgraded *apitest.Node) {
 // support must succeed, an audit search must cover all nodes from either side, and all nodes must keep
 // identical state.
 func TestRollingUpgradeFromLevel6(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(fixture.ReleasedAtLevel6.Path(t)))
 	load := fixture.NewSDKLoad(t, c, 1)
@@ -80,7 +81,6 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 // releases support must succeed, even if the node that receives it and the leader run different
 // releases. All nodes must keep identical state.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(fixture.ReleasedAtLevel1.Path(t)))
 	load := fixture.NewSDKLoad(t, c, 1)
@@ -368,7 +368,6 @@ var releasedAtLevel10 = apitest.Commit("34060e92e7e37409a9a33647cd6ea0ad4f92c113
 // A cluster at feature level 10 is upgraded node by node, under load. Every write must succeed, the tokens
 // of JWT logins at either build must renew at every node, and no audit log may get a finding.
 func TestRollingUpgradeFromLevel10(t *testing.T) {
-	apitest.SkipIfShort(t, apitest.NeedsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(releasedAtLevel10.Path(t)))
 	first, issuer := c.Nodes[0], mockissuer.Start(t)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package vectors
 
 // deviation is a reason why the node does not answer a vector as Wycheproof does. The zero value

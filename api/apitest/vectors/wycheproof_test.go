@@ -1,3 +1,5 @@
+//go:build slow
+
 package vectors
 
 import (
@@ -13,9 +15,6 @@ var update = flag.Bool("update", false, "write the table of this run to testdata
 // The API accepts no invalid Wycheproof vector.
 func TestWycheproofThroughTheAPI(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("-short: builds and runs a server")
-	}
 	file, sample := "testdata/sample.md", os.Getenv("SIGNET_TEST_LONG") != "1"
 	if !sample {
 		file = "testdata/all.md"

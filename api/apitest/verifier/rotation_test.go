@@ -1,3 +1,5 @@
+//go:build slow
+
 package verifier
 
 import (
@@ -12,9 +14,6 @@ import (
 // A rotation takes a lead time, so 40 issuers rotate side by side, 5 times each. Meanwhile another issuer's token uses
 // up the fetches that an unknown kid may cause. client/verify has 200 rotations in a row, on a fake clock.
 func TestNoGoodTokenIsRefused(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: it waits for lead times")
-	}
 	const issuers, rotations = 40, 5
 	n := start(t)
 	unknown, _ := n.newIssuer(t, "other", "ES256").issue("access")

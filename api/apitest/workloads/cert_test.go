@@ -1,3 +1,5 @@
+//go:build slow
+
 package workloads
 
 import (
@@ -61,9 +63,6 @@ func postAs(t *testing.T, client *testca.Cert, n *apitest.Node, path, token stri
 
 // CVE-2022-41316.
 func TestCRLHoldsAtFirstLoginAfterRestart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("restarts a cluster twice")
-	}
 	t.Parallel()
 	c, root := apitest.NewCluster(t, 3, withTLS(t), apitest.Durability("os")), testca.Root(t, "Root")
 	issuing, first := root.CA(t, "Issuing"), c.Nodes[0]

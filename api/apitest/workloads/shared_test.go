@@ -1,3 +1,5 @@
+//go:build slow
+
 package workloads
 
 import (
@@ -70,9 +72,6 @@ func allMethods(t *testing.T) []method {
 }
 
 func TestEveryMethodTakesPartAsAppRoleDoes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("restarts a node, and rebuilds it")
-	}
 	t.Parallel()
 	options := []apitest.Option{withTLS(t), apitest.Durability("os"), apitest.Settings("outbound { allow_loopback = true }")}
 	c := apitest.NewCluster(t, 1, options...)

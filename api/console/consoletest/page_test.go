@@ -1,9 +1,9 @@
+//go:build slow
+
 package consoletest
 
 import (
 	"errors"
-	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -42,10 +42,6 @@ func once(start func() (*browser.Browser, error)) func() (*browser.Browser, erro
 }
 
 func TestMain(m *testing.M) {
-	if flag.Parse(); testing.Short() {
-		fmt.Println("-short: the tests of the console need a browser")
-		return
-	}
 	m.Run()
 	for _, b := range started {
 		b.Close()

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/gorilla/mux"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // router.serves reports whether any request path can match a policy rule. It must never return
@@ -194,7 +196,7 @@ func TestRouterMatchesLikeMux(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	paths := everyPath()
 	splices, minFound := 20000, 1500
-	if testing.Short() {
+	if testtier.Quick() {
 		splices, minFound = 2000, 150
 	}
 	for range splices { // splice two paths together

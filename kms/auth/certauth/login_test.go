@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 func withURIs(uris ...string) testca.Change {
@@ -158,9 +159,7 @@ func TestLoginWithoutANameFindsItsRole(t *testing.T) {
 }
 
 func TestLoginWithoutANameTriesAtMost1000Roles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 1001 roles")
-	}
+	testtier.SkipIfQuick(t, "writes 1001 roles")
 	f := newFixture(t)
 	for i := range 1000 {
 		f.role(fmt.Sprint("r", i), f.ca.PEM(), "allowed_common_names", fmt.Sprint("web", i))

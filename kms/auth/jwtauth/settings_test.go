@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/mount"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -202,9 +203,7 @@ func TestUpdateChangesOnlyWhatItNames(t *testing.T) {
 
 func TestKeysGoWithTheirMount(t *testing.T) {
 	m := newMethod(t)
-	if testing.Short() {
-		t.Skip("waits for the background loop")
-	}
+	testtier.SkipIfQuick(t, "waits for the background loop")
 	m.Eventually("the node fetches keys before any login", func() bool { return m.issuer.Requests(mockissuer.JWKSPath) == 2 })
 	m.Succeeds(m.Mounts.Disable(t.Context(), m.RootCall("sys/auth/ci"), mount.Ref{Kind: mount.AuthMethods, Path: "ci"}, nil))
 	m.Eventually("the node drops them", func() bool { return m.Issuers.Len() == 0 })

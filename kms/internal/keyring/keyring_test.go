@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -169,9 +170,7 @@ func TestSealUnderLoad(t *testing.T) {
 
 // Slow RSA key generation blocks neither signing nor Seal.
 func TestGenerateDoesNotBlockSignOrSeal(t *testing.T) {
-	if testing.Short() {
-		t.Skip("generates an RSA-4096 key")
-	}
+	testtier.SkipIfQuick(t, "generates an RSA-4096 key")
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)

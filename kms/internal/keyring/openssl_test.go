@@ -11,15 +11,14 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // OpenSSL verifies our signatures for every key type and option. The exception is Ed25519ph, which
 // OpenSSL lacks before 3.2; see TestEd25519phAgreesWithTwoImplementations.
 func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("runs openssl about 600 times")
-	}
+	testtier.SkipIfQuick(t, "runs openssl about 600 times")
 	tool, err := exec.LookPath("openssl")
 	if err != nil {
 		t.Skip("openssl is not installed")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // recordVariable returns the name of the environment variable that enables key recording. The name
@@ -44,9 +45,7 @@ func TestRecorderIsNotInOrdinaryBinaries(t *testing.T) {
 // TestRecorderWithItsTag runs the tests behind the signet_testhook tag, which a normal run omits.
 func TestRecorderWithItsTag(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds the package a second time")
-	}
+	testtier.SkipIfQuick(t, "builds the package a second time")
 	tool, err := exec.LookPath("go")
 	if err != nil {
 		t.Skip("go is not installed")

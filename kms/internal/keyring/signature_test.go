@@ -14,6 +14,7 @@ import (
 	circl "github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // stdHash duplicates Hash.std to stay independent of the code under test.
@@ -98,7 +99,7 @@ func TestSignatureOptionsVerifyInStdlibUnlessTampered(t *testing.T) {
 	for _, typ := range signing() {
 		v, public := w.version(typ), w.public(t, typ)
 		for i, o := range combinations(typ) {
-			if testing.Short() && i%5 != 0 && typ != keystate.Ed25519 {
+			if testtier.Quick() && i%5 != 0 && typ != keystate.Ed25519 {
 				continue // in short mode, check only every fifth combination
 			}
 			t.Run(fmt.Sprintf("%s/%+v", typ, o), func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -64,9 +65,7 @@ func TestKeysetsOfTheOldTinkWork(t *testing.T) {
 // the keyset.
 func TestOldTinkAcceptsOurOutput(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds scripts/tinkold")
-	}
+	testtier.SkipIfQuick(t, "builds scripts/tinkold")
 	binary := buildTinkOld(t)
 	b := newBarrier(t)
 	k := New()

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/scripts/testtier"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -101,7 +102,7 @@ func TestResponsesAreBounded(t *testing.T) {
 		}
 	})
 	cases := map[string]error{"/fits": nil, "/large": ErrTooLarge, "/redirect": ErrRedirect}
-	if !testing.Short() {
+	if !testtier.Quick() {
 		cases["/stalls"] = ErrTimeout
 	}
 	for path, want := range cases {

@@ -21,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // Revoking a token or policy also stops authenticated requests whose body has not arrived yet.
@@ -204,9 +205,7 @@ func TestASlowWriteOfARevokedToken(t *testing.T) {
 // A request fails if its token or secret id expires while the body is read or the response is
 // computed, even if the state has not changed.
 func TestCredentialExpiryFailsInFlightRequest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for credentials to expire in real time")
-	}
+	testtier.SkipIfQuick(t, "waits for credentials to expire in real time")
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")

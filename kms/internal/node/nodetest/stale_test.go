@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // A deposed leader that has not noticed its replacement may be missing newer tokens. A leader must
@@ -96,9 +97,7 @@ func TestNoOpRevocationNeedsConfirmedLeadership(t *testing.T) {
 // A request for an index beyond the leader's log fails with errs.IndexUnknown. A client can hold
 // such an index if the cluster has lost part of its history.
 func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for a timeout in real time")
-	}
+	testtier.SkipIfQuick(t, "waits for a timeout in real time")
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	at := n.Core.Replica.View().Index

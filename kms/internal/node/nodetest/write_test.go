@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // If the node seals while a write is in flight, the write returns errs.OutcomeUnknown and is
@@ -55,9 +56,7 @@ func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
 // A delayed write is dropped if its client has disconnected. Otherwise it could overwrite a newer
 // change that the client made through another node.
 func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for a timeout in real time")
-	}
+	testtier.SkipIfQuick(t, "waits for a timeout in real time")
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, gone := range []bool{true, false} {

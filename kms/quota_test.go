@@ -1,4 +1,4 @@
-package quota_test
+package kms_test
 
 import (
 	"errors"
@@ -15,8 +15,10 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/quota"
 )
+
+// These tests of package quota need a whole node. Next to that package's internal tests, they would make go test
+// compile most of the server a second time.
 
 // requestFrom counts a request from remote, and returns an error if it is rate limited.
 func requestFrom(n *kmstest.Node, path, remote string) error {
@@ -111,12 +113,13 @@ func TestQuotasThatAreRefused(t *testing.T) {
 func TestTheNumberOfQuotasIsBounded(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	for i := range quota.MaxQuotas {
+	const maxQuotas = 128 // as documented in docs/limits.md
+	for i := range maxQuotas {
 		n.MustWriteQuota(kmstest.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
 	}
 	one := kmstest.Quota{Name: "more", Rate: 1e9, Interval: time.Second}
 	if err := n.WriteQuota(one); !errors.Is(err, errs.BadRequest) {
-		t.Fatalf("quota %d: %v", quota.MaxQuotas+1, err)
+		t.Fatalf("quota %d: %v", maxQuotas+1, err)
 	}
 	one.Name = "q7"
 	n.MustWriteQuota(one)

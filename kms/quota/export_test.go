@@ -1,5 +1,0 @@
-package quota
-
-// This file exports internals to the external test package.
-
-const MaxQuotas = maxQuotas
