@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Approvers must see every setting that a rule trusts, and no other. The client secret is one of the others.
@@ -18,7 +19,8 @@ func TestApprovalLoginSettingsMatchTheHash(t *testing.T) {
 		for i := range settings.NumField() {
 			name, hash, shown := settings.Type().Field(i).Name, l.trust(), l.describe()
 			for _, sample := range []any{
-				true, int64(1), "x", []string{"x"}, map[string]string{"x": "y"}, []authstate.JWKSSource{{URL: "x"}},
+				true, int64(1), []byte("x"), stored.Secret("x"),
+				[]string{"x"}, map[string]string{"x": "y"}, []authstate.JWKSSource{{URL: "x"}},
 			} {
 				if v, field := reflect.ValueOf(sample), settings.Field(i); v.CanConvert(field.Type()) {
 					field.Set(v.Convert(field.Type()))
