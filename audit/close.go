@@ -13,6 +13,7 @@ func (l *Log) Close() error {
 	if !l.housekeeper.stop() {
 		return nil
 	}
+	defer close(l.closed)
 	return l.journal.close()
 }
 

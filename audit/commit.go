@@ -8,14 +8,18 @@ import (
 )
 
 // journal implements group commit. Concurrent appenders form a group by adding their records to a
-// shared buffer. One appender, the group's leader, writes the buffer while the next group forms.
-// That leader then passes ownership of the file to the next group's leader. There is no committer
-// goroutine, so an uncontended append writes immediately.
+// shared buffer. A new goroutine writes the buffer while the next group forms, and then passes
+// ownership of the file to that group's goroutine. Appenders never touch the disk, so that the
+// watchdog can release them if it hangs.
 type journal struct {
 	file *file
 	sync bool // whether each write is followed by fdatasync
 	now  func() time.Time
 	node string
+
+	// inline makes an appender that finds the file idle write its own group. Only tests set it,
+	// to keep all system calls on one thread.
+	inline bool
 
 	wake  chan struct{} // wakes the housekeeper goroutine; capacity 1
 	fatal chan error    // receives the first fatal error; capacity 1
@@ -29,11 +33,14 @@ type journal struct {
 	buf     []byte       // lines waiting to be written, still without sequence numbers
 	n       int          // number of records in buf
 	pending *commitGroup // the group that will be written next; nil until an appender joins it
-	freed   *commitGroup // a finished group, kept for reuse
+	current *commitGroup // the group being written, as long as its appenders wait for it
 	spare   []byte       // buffer that replaces buf when a write starts; owned by the writing goroutine
 	stamp   jsonl.Stamper
 	end     mark      // copy of file.end that can be read under mu during a write; updated by release
 	began   time.Time // copy of file.began that can be read under mu during a write; updated by release
+
+	busyTicks int  // ticks of the watchdog since the file's current use began
+	withheld  Span // records that stayed in the log although their appenders got ErrStalled
 
 	err        error // why appends are refused (wraps ErrUnavailable); nil when healthy
 	recovering error // the failure being recovered from; set only during the recovery's first write
@@ -51,13 +58,11 @@ type journal struct {
 
 // commitGroup is the state shared by the appenders whose records are written together.
 type commitGroup struct {
-	hasLeader  bool          // true once one appender, the group's leader, has taken on writing for all
-	wakeLeader chan struct{} // tells the waiting leader that it now owns the file; capacity 1
-	done       chan struct{} // closed when the commit has ended; nil if the leader is the only appender
-	err        error
-	first      uint64    // seq of the first record; valid after a successful commit
-	requests   int64     // number of Append calls in the group
-	rotation   *rotation // rotation to perform after this group is written, or nil
+	done     chan struct{} // closed by finish; the group doesn't change afterward
+	err      error
+	first    uint64   // seq of the first record; 0 until the records are committed
+	requests int64    // number of Append calls in the group
+	rotation rotation // rotation to perform after this group is written, if it has a reason
 }
 
 // rotation is a request to rotate the active segment, and its result.
@@ -105,10 +110,10 @@ func (j *journal) rotate(reason Reason) (active uint64, err error) {
 		return 0, err
 	}
 	t := j.join(0)
-	if t.rotation == nil {
-		t.rotation = &rotation{reason: reason}
+	r := &t.rotation
+	if r.reason == "" {
+		r.reason = reason
 	}
-	r := t.rotation
 	if _, err := j.await(t); err != nil {
 		return 0, err
 	}
@@ -118,29 +123,22 @@ func (j *journal) rotate(reason Reason) (active uint64, err error) {
 	return r.active, nil
 }
 
-// await waits until group t is committed, by this goroutine or another, and returns the seq of its
-// first record. The caller must hold mu, which await releases.
+// await waits until the pending group t is committed, and returns the seq of its first record. The
+// caller must hold mu, which await releases.
 func (j *journal) await(t *commitGroup) (first uint64, err error) {
+	idle := !j.writing
+	j.writing = true
+	j.mu.Unlock()
+
 	switch {
-	case t.hasLeader: // another goroutine will write t, so wait for it
-		if t.done == nil {
-			t.done = make(chan struct{})
-		}
-		done := t.done
-		j.mu.Unlock()
-		<-done
-		return t.first, t.err
-	case j.writing: // another goroutine is using the file: wait for it, then write group t ourselves
-		t.hasLeader = true
-		t.wakeLeader = make(chan struct{}, 1)
-		j.mu.Unlock()
-		<-t.wakeLeader
-	default:
-		t.hasLeader = true
-		j.writing = true
-		j.mu.Unlock()
+	case idle && j.inline:
+		j.commit()
+	case idle:
+		go j.commit()
 	}
-	return j.commit(t)
+
+	<-t.done
+	return t.first, t.err
 }
 
 // refusal returns the reason appends are refused, or nil. The caller must hold mu.
@@ -160,37 +158,39 @@ func (j *journal) addLine(body []byte, at time.Time) {
 // join returns the pending group, creating it if necessary. The caller must hold mu.
 func (j *journal) join(requests int64) *commitGroup {
 	if j.pending == nil {
-		j.pending, j.freed = j.freed, nil
-		if j.pending == nil {
-			j.pending = new(commitGroup)
-		}
+		j.pending = &commitGroup{done: make(chan struct{})}
 	}
 	j.pending.requests += requests
 	return j.pending
 }
 
-// commit writes group t. The caller must be its leader and own the file.
-func (j *journal) commit(t *commitGroup) (first uint64, err error) {
+// commit writes the pending group. The caller must own the file.
+func (j *journal) commit() {
 	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	j.current = j.pending
 	b, n := j.takePending()
-	if err = j.err; err == nil { // the log is healthy, so the group may be written
-		first, err = j.write(b, n, t.rotation)
+	err := j.err
+	if err == nil {
+		err = j.write(b, n)
 	}
+
+	j.release(b)
+	if j.current != nil {
+		j.finish(j.current, err)
+		j.current = nil
+	}
+}
+
+// finish gives the appenders of t their result. The caller must hold mu.
+func (j *journal) finish(t *commitGroup, err error) {
 	if err != nil {
 		j.refused += t.requests
 		j.stats.Refused += uint64(t.requests)
 	}
-	j.release(b)
-	t.first, t.err = first, err
-	if t.done == nil { // no other appender waits on t, so it can be reused
-		*t = commitGroup{}
-		j.freed = t
-		j.mu.Unlock()
-		return first, err
-	}
-	j.mu.Unlock()
+	t.err = err
 	close(t.done)
-	return first, err
 }
 
 // takePending removes the records that wait for the next write, and returns their lines and count.
@@ -201,34 +201,43 @@ func (j *journal) takePending() (b []byte, n int) {
 	return b, n
 }
 
-// write commits a buffer of zero or more lines and returns the first line's sequence number. It
-// also rotates the log afterwards if a rotation is due or requested. An error applies to every
-// append in the group. The caller must own the file and hold mu, which is released during I/O.
-func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err error) {
-	if asked == nil {
-		asked = new(rotation)
-	}
+// write commits a buffer of zero or more lines, which belong to j.current if that is set. It also
+// rotates the log afterwards if a rotation is due or requested. An error applies to every append in
+// the group. The caller must own the file and hold mu, which is released during I/O.
+func (j *journal) write(b []byte, n int) (err error) {
+	awaited := j.current != nil
+	var first uint64
+
 	j.mu.Unlock()
 	if n > 0 {
-		first, err = j.file.commit(b, j.sync)
+		first, err = j.file.commit(b, j.sync, j.checkAwaited)
 	} else {
 		err = j.file.inspect()
 	}
-	if err == nil {
-		asked.err = j.file.rotateIfDue(asked.reason)
-		if asked.active = j.file.end.segment; isFatal(asked.err) {
-			err = asked.err
-		}
-	} else {
+	if err != nil {
 		j.file.noteAppended(err)
 	}
 	j.mu.Lock()
-	if err != nil {
-		return 0, j.fail(err)
+
+	if err != nil || j.dead { // a background sync may have failed in the meantime
+		return j.fail(err)
 	}
-	if j.dead || n == 0 { // a background sync failed in the meantime, or there was nothing to write
-		return 0, j.err
+
+	if n > 0 {
+		j.noteCommitted(n)
+		switch {
+		case j.current != nil:
+			j.current.first = first
+		case awaited: // the watchdog gave up when it was too late to roll the records back
+			j.withheld = Span{first, first + uint64(n) - 1}
+		}
 	}
+	return j.rotateAfterWrite()
+}
+
+// noteCommitted publishes a write of n records. The caller must own the file and hold mu.
+func (j *journal) noteCommitted(n int) {
+	j.end = j.file.end
 	j.stats.Records += uint64(n)
 	j.stats.Groups++
 	if j.sync {
@@ -236,7 +245,27 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	} else {
 		j.stats.Unsynced += uint64(n)
 	}
-	return first, nil
+}
+
+// rotateAfterWrite is the last step of write. It returns only fatal errors.
+func (j *journal) rotateAfterWrite() error {
+	var r rotation
+	if j.current != nil {
+		r = j.current.rotation
+	}
+
+	j.mu.Unlock()
+	r.err = j.file.rotateIfDue(r.reason)
+	r.active = j.file.end.segment
+	j.mu.Lock()
+
+	if j.current != nil {
+		j.current.rotation = r
+	}
+	if isFatal(r.err) || j.dead {
+		return j.fail(r.err)
+	}
+	return nil
 }
 
 // fail marks the log unavailable and returns the error to give appenders. The group that is waiting
@@ -276,15 +305,16 @@ func (j *journal) tryAcquire() bool {
 	return true
 }
 
-// release passes the file to the next group's leader, or marks the journal idle. It takes the
-// buffer just written, if any, for reuse. The caller must hold mu.
+// release passes the file to a goroutine that writes the next group, or marks the journal idle. It
+// takes the buffer just written, if any, for reuse. The caller must hold mu.
 func (j *journal) release(b []byte) {
 	j.end, j.began = j.file.end, j.file.began
+	j.busyTicks = 0
 	if b != nil && cap(b) <= keepBuffer {
 		j.spare = b[:0]
 	}
 	if j.pending != nil {
-		j.pending.wakeLeader <- struct{}{}
+		go j.commit()
 		return
 	}
 	j.writing = false

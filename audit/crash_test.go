@@ -29,6 +29,7 @@ func crashChild(scenario string) {
 	}
 	l.archive.stop()
 	l.housekeeper.stop()
+	l.journal.inline = true
 	record := func() {
 		if r := (Record{Operation: "acknowledged"}); l.Append(&r) == nil {
 			fmt.Println(r.Seq)

@@ -15,6 +15,7 @@
 //
 // Start reading at [Record], then journal.append in commit.go, which every request goes through.
 // file.go writes the active segment and rotate.go rotates it. open.go handles startup and
-// recover.go handles failures. archive.go maintains rotated segments. verify.go reads a whole log.
+// recover.go handles failures, including the hung disk that stall.go detects.
+// archive.go maintains rotated segments. verify.go reads a whole log.
 // [Reader] and [Log.Scan] read a log that is being written; both rest on walk.go.
 package audit

@@ -25,6 +25,10 @@ var (
 	// process.
 	ErrLocked = errors.New("audit directory is in use by another process")
 
+	// ErrStalled is the cause of Append failures from the time that a write has hung for about five
+	// seconds until the disk responds again.
+	ErrStalled = errors.New("the audit log's disk isn't responding")
+
 	// ErrClosed is the cause of every Append failure after Close.
 	ErrClosed = errors.New("the audit log is closed")
 )

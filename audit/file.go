@@ -63,7 +63,10 @@ const (
 //
 // Another program may move or truncate the file at any time. The file is therefore checked after
 // the write, to detect whether these lines were affected.
-func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
+//
+// Any system call may hang for longer than the appenders wait. If awaited then returns an error, the
+// lines are left out or rolled back, because they describe results that were never sent.
+func (f *file) commit(lines []byte, sync bool, awaited func() error) (first uint64, err error) {
 	if f.startupHeader.reason != "" {
 		if err := f.inspect(); err != nil {
 			return 0, err
@@ -72,12 +75,19 @@ func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
 	first = f.end.seq + 1
 	b, end := f.number(lines)
 	f.savePosition(end.seq)
-	n, err := writeAll(f.fd, b)
+	n := 0
+	err = awaited()
+	if err == nil {
+		n, err = writeAll(f.fd, b)
+	}
 	if err == nil && sync {
 		err = f.sync()
 	}
 	if err == nil {
 		err = f.check(end.size)
+	}
+	if err == nil {
+		err = awaited()
 	}
 	switch err {
 	case nil:

@@ -22,6 +22,7 @@ type Log struct {
 	counts      counts
 	packs       sync.Pool // holds *pack
 	housekeeper housekeeper
+	closed      chan struct{} // stops the watchdog
 	archive     *archiver
 	found       uint64       // see Found
 	free        atomic.Int64 // free disk space in bytes, as last measured
@@ -75,6 +76,8 @@ func Open(o Options) (*Log, error) {
 		l.logger.Warn("cut a torn last line off the audit log; it was never acknowledged", "path", f.path, "bytes", torn)
 	}
 	l.measure()
+	l.closed = make(chan struct{})
+	go l.runWatchdog()
 	go l.runHousekeeper()
 	l.AppendLate(openRecord(o.Durability, torn))
 	l.archive.start()
@@ -97,7 +100,7 @@ func openRecord(d Durability, torn int64) *Record {
 // Append commits the records consecutively in one group and sets their Seq, Time and Node. It
 // returns nil only once they have the configured Durability. Every error wraps ErrUnavailable; the
 // caller must then treat the records as unwritten and withhold the operation's result. Append
-// retains no reference to the records.
+// retains no reference to the records. If the disk hangs, Append fails with ErrStalled.
 func (l *Log) Append(recs ...*Record) error {
 	if len(recs) == 0 {
 		return l.Err()

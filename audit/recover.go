@@ -69,6 +69,9 @@ func (j *journal) recover() {
 		j.file.noteAppended(err)
 	}
 	j.mu.Lock()
+	if err == nil && j.stalled() {
+		err = ErrStalled
+	}
 	if err != nil || j.dead {
 		j.fail(err)
 		j.release(nil)
@@ -79,8 +82,10 @@ func (j *journal) recover() {
 	j.recovering, j.err = j.err, nil
 	queued := j.queueBacklog()
 	b, n := j.takePending()
-	if _, err := j.write(b, n, nil); err != nil {
-		j.restore(queued)
+	if j.write(b, n) == nil {
+		j.dropBacklog(queued)
+	} else {
+		j.failedAt = queued.since
 	}
 	j.recovering = nil
 	j.release(b)
@@ -95,8 +100,8 @@ type backlog struct {
 	since         time.Time
 }
 
-// queueBacklog queues the backlog for the next group commit. It returns the backlog, so that the
-// caller can put it back if the commit fails. The caller must hold mu.
+// queueBacklog queues the backlog for the next group commit. The backlog keeps counting toward its
+// limits until dropBacklog, because more can arrive if that commit stalls. The caller must hold mu.
 func (j *journal) queueBacklog() backlog {
 	d := backlog{late: j.late, bytes: j.lateBytes, refused: j.refused, lost: j.lateLost, since: j.failedAt}
 	for _, r := range d.late {
@@ -116,18 +121,20 @@ func (j *journal) queueBacklog() backlog {
 	if d.lost > 0 {
 		notice.Fields["late_records_lost"] = strconv.FormatInt(d.lost, 10)
 	}
+	if j.withheld.From != 0 {
+		notice.Fields["unacknowledged"] = j.withheld.String()
+	}
 	j.addLine(jsonl.AppendBody(nil, notice, j.node), j.now())
-	j.late, j.lateBytes, j.refused, j.lateLost = nil, 0, 0, 0
 	return d
 }
 
-// restore puts back a backlog that could not be written. The caller must hold mu.
-func (j *journal) restore(d backlog) {
-	j.late = append(d.late, j.late...)
-	j.lateBytes += d.bytes
-	j.refused += d.refused
-	j.lateLost += d.lost
-	j.failedAt = d.since
+// dropBacklog forgets a backlog that has been written. The caller must hold mu.
+func (j *journal) dropBacklog(d backlog) {
+	j.late = append([]lateRecord(nil), j.late[len(d.late):]...)
+	j.lateBytes -= d.bytes
+	j.refused -= d.refused
+	j.lateLost -= d.lost
+	j.withheld = Span{}
 }
 
 // inspect checks the file of an idle log. It detects a file that was moved or changed, or that is
@@ -138,7 +145,7 @@ func (j *journal) inspect() {
 	if j.err != nil || !j.tryAcquire() {
 		return
 	}
-	_, _ = j.write(nil, 0, nil) // writing no records still checks the file, and stores any error in j.err
+	_ = j.write(nil, 0) // writing no records still checks the file, and stores any error in j.err
 	j.release(nil)
 }
 
