@@ -27,6 +27,13 @@ const (
 type dataDir struct {
 	path string
 	lock *os.File // the lock file, on which this process holds an flock until close
+
+	space diskCall[spaceReading]
+}
+
+type spaceReading struct {
+	free uint64
+	err  error
 }
 
 // openDataDir creates path if necessary, locks it, removes temporary files left by a crash and
@@ -51,6 +58,7 @@ func openDataDir(path string) (_ *dataDir, err error) {
 		return nil, err
 	}
 	d := &dataDir{path: path, lock: lock}
+	d.space.latest = d.readSpace()
 	defer func() {
 		if err != nil {
 			d.close()
@@ -111,13 +119,19 @@ func (d *dataDir) exists(name string) (bool, error) {
 	return err == nil, err
 }
 
-// free returns the disk space available to an unprivileged process, in bytes.
+// free returns the disk space available to an unprivileged process, in bytes. If the file system
+// doesn't respond, as with a lost NFS server, it returns the previous reading.
 func (d *dataDir) free() (uint64, error) {
+	reading, _ := d.space.run(d.readSpace)
+	return reading.free, reading.err
+}
+
+func (d *dataDir) readSpace() spaceReading {
 	free, err := freeSpace(d.path)
 	if err != nil {
-		return 0, fmt.Errorf("checking the free space of %s: %w", d.path, err)
+		err = fmt.Errorf("checking the free space of %s: %w", d.path, err)
 	}
-	return free, nil
+	return spaceReading{free: free, err: err}
 }
 
 // create writes a new file atomically and durably.

@@ -18,6 +18,10 @@ type leadership struct {
 	changed chan struct{} // closed and replaced whenever leadership is gained or lost
 
 	leaderless atomic.Pointer[time.Time] // when this node first found no leader; nil while it knows a leader
+
+	// deposed is a term in which this node was the leader, and which a voter has left. Raft itself can't notice that
+	// while its main loop waits for the disk.
+	deposed atomic.Uint64
 }
 
 func (l *leadership) set(leading bool, term uint64) {
@@ -61,6 +65,9 @@ func (s *Store) leaderState() (term uint64, since time.Time, leads bool, changed
 	if !leading || r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || s.Err() != nil {
 		return 0, time.Time{}, false, changed
 	}
+	if s.leader.deposed.Load() == term {
+		return 0, time.Time{}, false, changed
+	}
 	return term, since, true, changed
 }
 
@@ -92,6 +99,9 @@ func (s *Store) Leader() (id, address string) {
 		return "", ""
 	}
 	a, i := r.LeaderWithID()
+	if string(i) == s.identity.NodeID && s.leader.deposed.Load() == r.CurrentTerm() {
+		a, i = "", ""
+	}
 	if i != "" {
 		s.leader.leaderless.Store(nil)
 	} else if s.leader.leaderless.Load() == nil {

@@ -307,7 +307,7 @@ func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error
 	return nil
 }
 
-// handle serves the peer operations of the lease protocol. It returns done=false for any other
+// handle serves the peer operations of this package. It returns done=false for any other
 // operation.
 func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out []byte, done bool, err error) {
 	var result any
@@ -323,6 +323,8 @@ func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out 
 			g.hear(from, r.Complaint)
 		}
 		result, err = l.handleRequest(ctx, from, r.Request)
+	case opDisk:
+		result = l.store.testDisk()
 	case opIndex:
 		result, err = l.report(ctx, body)
 	default:

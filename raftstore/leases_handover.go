@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
@@ -80,9 +78,7 @@ func (s *Store) HandOver(ctx context.Context, nodeID string) error {
 	if now, leads := s.LeadingTerm(); err == nil || !leads || now != term || ctx.Err() != nil {
 		return err
 	}
-	self := []byte(s.identity.NodeID)
-	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self}}
-	if forced := s.transport.TimeoutNow(raft.ServerID(nodeID), raft.ServerAddress(nodeID), request, &raft.TimeoutNowResponse{}); forced != nil {
+	if forced := s.startElectionAt(nodeID); forced != nil {
 		return errors.Join(err, forced)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"sync"
@@ -26,6 +27,10 @@ type logStore struct {
 	fail    func(error)
 	broken  atomic.Bool  // true once a write has failed
 	latency writeLatency // tracks how long StoreLogs calls take
+
+	progress writeProgress
+	opened   os.FileInfo // identity of the file that db has open; guarded like db
+	detached atomic.Bool // true while path doesn't lead to that file
 
 	runStart atomic.Uint64 // index from which the log has no gaps; see cachedLog.GetLog
 	last     uint64        // last index stored; used only by StoreLogs
@@ -70,6 +75,10 @@ func openLogStore(d *dataDir, fail func(error)) (*logStore, logfile.Summary, err
 	if err != nil {
 		return nil, logfile.Summary{}, err
 	}
+	opened, err := os.Stat(path)
+	if err != nil {
+		return nil, logfile.Summary{}, err
+	}
 	bolt, err := openBolt(path)
 	var p *panicError
 	switch {
@@ -78,7 +87,7 @@ func openLogStore(d *dataDir, fail func(error)) (*logStore, logfile.Summary, err
 	case err != nil: // the file just passed its check, so the disk is full or failing
 		return nil, logfile.Summary{}, fmt.Errorf("%w: %s: %w", ErrStorageFailed, path, err)
 	}
-	r := &logStore{db: bolt, path: path, fail: fail, last: summary.Last, applied: func() uint64 { return 0 }}
+	r := &logStore{db: bolt, path: path, opened: opened, fail: fail, last: summary.Last, applied: func() uint64 { return 0 }}
 	r.runStart.Store(summary.RunStart)
 	return r, summary, nil
 }
@@ -113,6 +122,8 @@ func catchPanic(f func() error) (err error) {
 // not be in the file. Continuing would be unsafe, because a later sync may report success for pages
 // that the kernel has dropped.
 func (r *logStore) write(f func() error) error {
+	r.progress.begin()
+	defer r.progress.end()
 	return r.read(func() error { return r.writeLocked(f) })
 }
 

@@ -193,6 +193,9 @@ func (s *Store) Remove(ctx context.Context, nodeID string) error {
 const membershipTimeout = 10 * time.Second
 
 func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.IndexFuture) error {
+	if fault := s.LogFault(); fault != nil {
+		return notProposed(fault)
+	}
 	r, err := s.beginOperation()
 	if err != nil {
 		return err
@@ -219,8 +222,11 @@ func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.In
 }
 
 // TransferLeadership transfers leadership to the given voter, or to the most up-to-date one if
-// nodeID is empty. It returns ErrNotLeader on a follower.
+// nodeID is empty. It returns ErrNotLeader on a follower, and fails if the log has a fault.
 func (s *Store) TransferLeadership(ctx context.Context, nodeID string) error {
+	if err := s.awaitProgress(ctx); err != nil {
+		return err
+	}
 	r, err := s.beginOperation()
 	if err != nil {
 		return err

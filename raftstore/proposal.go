@@ -44,6 +44,9 @@ func (s *Store) admit(data []byte) (*node, error) {
 	case len(data) > MaxEntry:
 		return nil, notProposed(fmt.Errorf("%w: %d bytes exceed the limit of %d", ErrTooLarge, len(data), MaxEntry))
 	}
+	if fault := s.LogFault(); fault != nil {
+		return nil, notProposed(fault)
+	}
 	// Reject the entry if the disk is nearly full, because a failed log write would stop the node.
 	switch room, err := s.space.hasRoom(s.reserve, s.dir.free); {
 	case err != nil:

@@ -65,6 +65,9 @@ func (s *snapshots) removeOlder() (uint64, error) {
 func (r *logStore) rewrite(d *dataDir, covered uint64, obsolete func([]byte) bool) error {
 	r.file.Lock()
 	defer r.file.Unlock()
+	if err := r.checkAttached(); err != nil {
+		return err
+	}
 	if err := r.writeLocked(r.db.Close); err != nil {
 		return err
 	}
@@ -86,6 +89,7 @@ func (r *logStore) rewrite(d *dataDir, covered uint64, obsolete func([]byte) boo
 		db, err := logfile.Open(r.path)
 		if err == nil {
 			r.db = db
+			r.opened, err = os.Stat(r.path)
 		}
 		return err
 	}))

@@ -183,6 +183,9 @@ func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *r
 func (t *transport) RequestPreVote(
 	id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
+	if fault := t.store.LogFault(); fault != nil {
+		return fault // this node must not become the leader
+	}
 	return t.sendWatched(id, func() error { return t.NetworkTransport.RequestPreVote(id, to, args, resp) })
 }
 

@@ -43,6 +43,7 @@ type Store struct {
 	drainTimeout   time.Duration
 	reserve        uint64 // free disk space, in bytes, required to accept a proposal
 	space          spaceCache
+	testWrite      diskCall[bool] // see testDisk
 
 	failed   chan struct{} // closed after the first fatal error
 	failure  error         // the first fatal error; set before the failed channel is closed
@@ -226,6 +227,7 @@ func (s *Store) start() error {
 		stop()
 	}()
 	s.background.Go(func() { s.leases.run(leasing) })
+	s.background.Go(func() { s.watchLog(leasing) })
 	s.background.Go(s.persistApplied)
 	r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if state, ok := o.Data.(raft.RaftState); ok && state == raft.Shutdown {

@@ -110,12 +110,6 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 		}
 		return err == nil
 	}
-	pass := func(rpc raft.RPC) {
-		select {
-		case t.incoming <- rpc:
-		case <-t.closing:
-		}
-	}
 	from.SetHeartbeatHandler(func(rpc raft.RPC) { // heartbeats bypass other RPCs, which may be waiting for the disk
 		if fn := t.heartbeat.Load(); !authentic(rpc) {
 			return
@@ -123,7 +117,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 			(*fn)(rpc)
 			return
 		}
-		pass(rpc)
+		t.deliver(rpc)
 	})
 	for {
 		select {
@@ -149,7 +143,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 					continue
 				}
 			}
-			pass(rpc)
+			t.deliver(rpc)
 		case <-t.closing:
 			return
 		}
