@@ -132,6 +132,10 @@ type Health struct {
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
 	// Why the transit seal's token is about to expire or couldn't be renewed. It doesn't affect the HTTP status.
 	SealWarning string `json:"seal_warning,omitzero"`
+	// The causes of the node's stalls, separated by commas, such as `audit_log`, `raft_log`, or `raft_log_detached`. It
+	// is absent if nothing is stalled. A stalled node can still be ready.
+	Stalled      string `json:"stalled,omitzero"`
+	StallWarning string `json:"stall_warning,omitzero"` // An explanation of `stalled`.
 }
 
 // Leader is the response to GET sys/leader, which needs no token. It has no envelope.

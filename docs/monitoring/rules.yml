@@ -166,6 +166,12 @@ groups:
         annotations:
           summary: "{{ $labels.node_id }} cannot reach the leader at {{ $labels.address }}: {{ $labels.cause }}"
           runbook: docs/troubleshooting.md#a-node-cannot-reach-another-node
+      - alert: SignetNodeStalled
+        expr: max by (job, node_id, cause) (signet_node_stalled) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node_id }} is stalled: {{ $labels.cause }}"
+          runbook: docs/troubleshooting.md#a-node-is-stalled
       - alert: SignetRaftLag
         expr: signet_raft_lag_entries > 1000
         for: 5m

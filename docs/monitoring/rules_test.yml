@@ -195,3 +195,14 @@ tests:
       - alertname: SignetAuditRecordsMissing
         eval_time: 35m
         exp_alerts: []
+  - name: a stall that both the node and the leader report fires one alert
+    interval: 1m
+    input_series:
+      - {series: 'signet_node_stalled{job="signet",instance="a",node_id="n2",cause="raft_log"}', values: _ _ 1x3}
+      - {series: 'signet_node_stalled{job="signet",instance="b",node_id="n2",cause="raft_log"}', values: 0 0 1x3}
+      - {series: 'signet_node_stalled{job="signet",instance="b",node_id="n2",cause="audit_log"}', values: 0x5}
+    promql_expr_test:
+      - expr: count by (alertname, node_id, cause) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SignetNodeStalled",node_id="n2",cause="raft_log"}', value: 1}

@@ -61,6 +61,8 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 			reason = "node " + id + " does not answer"
 		case st.Sealed:
 			reason = "node " + id + " is sealed: unseal it first"
+		case !st.Healthy && len(st.Stalls) > 0:
+			reason = "node " + id + " is stalled: " + st.Stalls.Message()
 		case !st.Healthy:
 			reason = "node " + id + " cannot write its audit log"
 		case best == "" || betterSuccessor(st, bestStatus):

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -91,6 +92,9 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 		return
 	}
 	s.loop.lastTransfer = time.Now()
+	if !s.raftLogWorks(ctx) {
+		return // the store gives way by itself, if the other voters can do without this one
+	}
 	if plan.slow {
 		s.loop.lastSlowTransfer = time.Now()
 	}
@@ -124,10 +128,26 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 			return
 		}
 	}
-	if slices.ContainsFunc(lastResort, transfer) {
+	if slices.ContainsFunc(lastResort, transfer) || s.store.LogFault() != nil {
 		return
 	}
 	s.log.Warn("this node cannot lead, and no other voter can take over", "why", plan.reason)
+}
+
+// raftLogWorks reports whether this node's raft log can take part in a transfer. If the audit log is stalled, it tests
+// that with a write, because both logs are often on one disk. A node that can't store its vote may leave the cluster
+// without any leader.
+func (s *Service) raftLogWorks(ctx context.Context) bool {
+	if s.store.LogFault() != nil {
+		return false
+	}
+	if !errors.Is(s.audit.Err(), audit.ErrStalled) {
+		return true
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
+	defer cancel()
+	return s.store.Barrier(ctx) == nil
 }
 
 // accepts reports whether a voter with the given status, which may be nil, can take over. A leader whose only problem is a slow

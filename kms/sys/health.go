@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
 // Health is a node's status for load balancers. If the node is refusing requests, the Reason field
@@ -27,6 +28,7 @@ type Health struct {
 	ClusterName string
 	ClusterID   string
 	Level       uint64 // the cluster's feature level; 0 while sealed
+	Stalls      replica.Stalls
 
 	AuditAdoptionLeft, AuditFindings int // as in wire.Health
 }
@@ -59,7 +61,14 @@ func (s *Service) Health() Health {
 	if err := s.replica.CheckClock(); h.Serving && err != nil {
 		h.Standby, h.Reason, h.Why, h.Subcode = true, errs.Code(err), err.Error(), errs.Subcode(err)
 	}
+	h.Stalls = s.replica.Stalls()
 	return h
+}
+
+// WatchStall makes sys/health, autopilot, and the metric signet_node_stalled report a stall for as long as active
+// returns true. That function must not block. Call WatchStall once for each cause, at any time. The message is public.
+func (s *Service) WatchStall(cause, message string, active func() bool) {
+	s.replica.WatchStall(replica.Stall{Cause: cause, Message: message}, active)
 }
 
 // Leader describes the current leader. It requires no token.

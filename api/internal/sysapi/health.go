@@ -80,6 +80,8 @@ func health(rq *rest.Request, q *healthQuery, _ *rest.Nothing) (rest.Bare[*wire.
 		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, Subcode: h.Subcode, FeatureLevel: h.Level,
 		AuditAdoptionLeft: h.AuditAdoptionLeft, AuditFindings: h.AuditFindings,
 	}
+	out.Stalled = strings.Join(h.Stalls.Causes(), ",")
+	out.StallWarning = h.Stalls.Message()
 	out.SealTokenTTL, out.SealWarning = rq.Server.KMS.Sealing.SealTokens()
 	return rest.Bare[*wire.Health]{Value: out}, nil
 }

@@ -270,7 +270,7 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.DeletionNotAllowed:
 		return []string{"allow it first with: signet key config " + parseKeyPath(err.Path).Args("--deletion-allowed")}
 	case wire.AuditUnavailable:
-		return []string{"every request needs an audit record: signet status shows why the log cannot be written (full disk or missing directory)"}
+		return []string{"every request needs an audit record: signet status shows why the log cannot be written"}
 	case wire.StorageFull:
 		return []string{"free space on the disk of the server's data directory; signing still works"}
 	case wire.EncryptionsSpent:

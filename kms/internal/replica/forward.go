@@ -52,6 +52,10 @@ type forwardResponse struct {
 // too. Later reads on this node therefore see the write. The result comes from the local state
 // machine, so the leader does not have to send it.
 func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered) (machine.Applied, error) {
+	if fault := p.store.LogFault(); fault != nil {
+		return machine.Applied{}, cannotFollow(fault) // this node would never learn the result
+	}
+
 	outcome := make(chan localOutcome, 1)
 	p.replica.waiters.Store(string(n.Proposal), outcome)
 	defer p.replica.waiters.Delete(string(n.Proposal))

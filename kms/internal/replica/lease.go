@@ -62,13 +62,24 @@ func (r *Replica) catchUpWithLease() bool {
 
 // CheckCaughtUp returns errs.NoLease until the node has applied what it missed while it had no lease.
 // A lease demands only revocations, so the node signs before that, but a write would time out.
+// It also fails once the cluster has made a write that this node's log can't store.
 func (r *Replica) CheckCaughtUp() error {
+	fault := r.store.LogFault()
+	if fault != nil && r.store.Leases().LeaderIndex() > r.StateIndex() {
+		return cannotFollow(fault)
+	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()
 	if index := r.store.Leases().ResumeIndex(); r.AwaitIndex(ctx, index) != nil {
 		return errs.Errorf(errs.NoLease, "this node is catching up with the leader: its state is at %d of %d", r.StateIndex(), index)
 	}
 	return nil
+}
+
+// cannotFollow returns the error for a node whose raft log has a fault. Its code makes clients try another node.
+func cannotFollow(fault error) error {
+	return errs.Errorf(errs.NoLease, "this node can't keep up with the cluster because %s", fault)
 }
 
 // Excluded reports whether this node knows that it was removed, or is refused by the other members.
@@ -79,6 +90,9 @@ func (r *Replica) Excluded() bool { return r.removed() || r.refusedByPeers() }
 func (r *Replica) WhyNotServing() error {
 	if r.View() == nil || r.Sealing.Load() {
 		return errs.Sealed
+	}
+	if fault := r.store.LogFault(); fault != nil {
+		return cannotFollow(fault)
 	}
 	if leader, _ := r.store.Leader(); leader == "" {
 		return r.noLeader()

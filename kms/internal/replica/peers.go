@@ -62,5 +62,6 @@ func (r *Replica) HandlePeer(op string, handler PeerHandler) { r.handlers[op] = 
 // include the log's status in this node's health reports.
 func (r *Replica) ServePeers(log *audit.Log) {
 	r.audit = log
+	r.watchDisks()
 	r.store.HandlePeers(r.AnswerPeer)
 }

@@ -39,6 +39,7 @@ type Replica struct {
 	joinError   atomic.Pointer[error] // why the last attempt to join failed
 	redefined   atomic.Uint64         // index of the latest command that may have changed a definition or the feature level
 	metrics     clusterMetrics
+	stalls      stallWatch
 
 	clockMonitor clockMonitor
 	clockJumped  atomic.Bool // true after the local clock jumps, until it has been compared with the voters' clocks

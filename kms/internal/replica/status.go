@@ -35,15 +35,18 @@ type MemberStatus struct {
 	LeaseError string `json:"lease_error,omitzero"`
 	// LeaseCause is the raftstore.Unreachable.Cause of that error, if it has one.
 	LeaseCause string `json:"lease_cause,omitzero"`
+	// Stalls is never set by releases up to 0.6.0.
+	Stalls Stalls `json:"stalls,omitzero"`
 }
 
 // askDigest is the body of a status request that also asks for a hash of the member's state.
 // Computing that hash is as expensive as taking a snapshot.
 const askDigest = "digest"
 
-// mayLead reports whether this node is fit to lead: its audit log is writable and its disk is not
-// full.
-func (r *Replica) mayLead() bool { return r.audit.Err() == nil && !r.store.Full() }
+// mayLead reports whether this node is fit to lead: it can write both its audit log and its raft log.
+func (r *Replica) mayLead() bool {
+	return r.audit.Err() == nil && r.store.LogFault() == nil && !r.store.Full()
+}
 
 // SelfMember returns the membership entry for this node's identity and configuration.
 func (r *Replica) SelfMember(suffrage string) raftstore.Member {
@@ -75,6 +78,7 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 		Version: r.cfg.Version, Level: machine.BuildLevel(), Sealed: v == nil, Serving: r.mayServe(v) == nil && r.audit.Err() == nil,
 		LastIndex: r.store.LastIndex(), Term: r.store.Term(), LastContact: r.sinceContact(), Applied: r.store.Indexes().Applied, Healthy: r.mayLead(), Slow: r.store.Slow(),
 	}
+	m.Stalls = r.Stalls()
 	m.HandedOver = r.store.HandedOver()
 	if err := r.store.Leases().RenewalError(); err != nil {
 		m.LeaseError = err.Error()
@@ -95,9 +99,12 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 	return m
 }
 
-// ProblemOf explains why a member does not respond or gets no lease, or returns "". Pass the member's status, which is nil if
-// it did not just respond. The text is for authenticated operators.
+// ProblemOf explains why a member is stalled, does not respond, or gets no lease, or returns "". Pass the member's
+// status, which is nil if it did not just respond. The text is for authenticated operators.
 func (r *Replica) ProblemOf(id string, status *MemberStatus) string {
+	if status != nil && len(status.Stalls) > 0 {
+		return status.Stalls.Message()
+	}
 	if status != nil && status.LeaseError != "" {
 		return "it has no lease: " + status.LeaseError
 	}

@@ -61,7 +61,7 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 	if s.Seal.SealWarning != "" {
 		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
 	}
-	for _, note := range []string{s.adoption(), s.findings()} {
+	for _, note := range []string{s.stalls(), s.adoption(), s.findings()} {
 		if note != "" {
 			c.Note(note)
 		}
@@ -82,6 +82,14 @@ func (s status) health() string {
 		text += " (" + cli.Printable(s.Health.Why) + ")"
 	}
 	return text
+}
+
+// stalls warns of the node's stalls, or returns "".
+func (s status) stalls() string {
+	if s.Health.StallWarning == "" {
+		return ""
+	}
+	return cli.Printable("warning: node " + s.Health.NodeID + " is stalled: " + s.Health.StallWarning)
 }
 
 // adoption describes how far the hash tree has taken in the node's earlier audit records, or returns "".

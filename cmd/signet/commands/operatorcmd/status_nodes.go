@@ -63,6 +63,9 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 				c.Note(n.Status.adoption())
 			}
 		}
+		if n.err == nil && n.Status.stalls() != "" {
+			c.Note(n.Status.stalls())
+		}
 		if n.err == nil && n.Status.Seal.Waiting != "" {
 			c.Note(cli.Printable(n.Address + " is sealed: " + n.Status.Seal.Waiting))
 		}
