@@ -20,6 +20,7 @@ type row struct {
 // rows returns all scenarios in table order.
 func rows() []row {
 	disks := []func(*run) []apitest.Option{mounts}
+	loops := []func(*run) []apitest.Option{loopMounts}
 	return []row{
 		{name: "kill -9 leader", inject: func(r *run) { r.killLeader(*kills) }},
 		{name: "kill -9 follower", inject: killFollower},
@@ -58,6 +59,11 @@ func rows() []row {
 		{name: "audit disk full on leader", prepare: disks, inject: func(r *run) { r.full(r.leader(), "audit") }},
 		{name: "audit disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.follower(), "audit") }},
 		{name: "audit log blocked on leader", inject: func(r *run) { n := r.leader(); r.slowSync(n, n.AuditLog(), 20*time.Second, 10*time.Second) }},
+		{name: "frozen disk on leader", prepare: loops, inject: frozenData((*run).leader)},
+		{name: "frozen disk on follower", prepare: loops, inject: frozenData((*run).follower)},
+		{name: "frozen disks on all nodes", prepare: loops, inject: frozenEverywhere},
+		{name: "frozen audit disk on leader", prepare: loops, inject: frozenAudit},
+		{name: "raft.db moved on leader", inject: movedLog},
 		{name: "slow disk on leader", inject: slowLeader},
 		{name: "old leader returns while the new one's disk stalls", prepare: []func(*run) []apitest.Option{hooked}, inject: returningLeader},
 		{name: "fsync of the log fails on leader", inject: func(r *run) { n := r.leader(); syncFails(r, n, logFile(r, n)) }},
