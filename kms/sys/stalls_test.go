@@ -1,11 +1,14 @@
 package sys_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
@@ -26,6 +29,9 @@ func TestSingleNodeWithoutItsRaftLogSaysSoAndKeepsSigning(t *testing.T) {
 	}
 	if _, err := n.Sign(key); err != nil {
 		t.Errorf("sign: %v", err)
+	}
+	if err := n.WriteRole("role", wire.AppRoleRequest{}); !errors.Is(err, errs.NoLeader) {
+		t.Errorf("a write returned %v, want no_leader", err)
 	}
 }
 

@@ -125,6 +125,9 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 	if err := errs.First(p.replica.CheckClock(), p.replica.levelAllows(n.Command)); err != nil {
 		return machine.Applied{}, err
 	}
+	if fault := p.store.LogFault(); fault != nil {
+		return machine.Applied{}, errs.Errorf(errs.NoLeader, "the leader can't store writes because %s", fault)
+	}
 	numbered := *n
 	if v := p.replica.View(); v == nil || v.Membership.Level < state.CallerLevel {
 		numbered.Caller = nil // at this feature level, a node may run a build that cannot decode Caller
