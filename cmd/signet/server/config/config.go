@@ -194,7 +194,7 @@ func (c *Config) complete() error {
 	if l := &c.Listener; l.TLSCertFile == "" && l.TLSKeyFile == "" && IsLoopback(l.Address) {
 		l.TLSDisable = true
 	}
-	c.Listener.limitConnections()
+	c.warn(c.Listener.limitConnections(maxOpenFiles()))
 	return errors.Join(c.checkLogging(), c.checkOpenCeremonies(), c.completeAudit(), checkURL("api_addr", c.APIAddr), checkURL("cluster_addr", c.ClusterAddr), c.checkCluster(), c.checkListener(), c.checkSnapshots(), c.checkAlarms(), c.completeSeals())
 }
 

@@ -9,8 +9,6 @@ import (
 	"net/netip"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/signet-kms/signet/cmd/signet/server/certificate"
 )
 
@@ -29,17 +27,7 @@ type Listener struct {
 	Clients clientsConfig `hcl:",remain"`
 }
 
-const (
-	defaultListen = "127.0.0.1:8200"
-
-	// defaultConnections is the default limit on client connections. The limit keeps file descriptors
-	// available for the raft log and the audit log.
-	defaultConnections = 4096
-	minConnections     = 16
-	// spareFiles is the number of file descriptors kept for logs, the raft store and cluster
-	// peers.
-	spareFiles = 256
-)
+const defaultListen = "127.0.0.1:8200"
 
 func (c *Config) checkListener() error {
 	l := c.Listener
@@ -62,7 +50,7 @@ func (c *Config) checkListener() error {
 	case !l.TLSDisable && (l.TLSCertFile == "" || l.TLSKeyFile == ""):
 		found = append(found, fieldErrorf("listener", "tls_cert_file and tls_key_file are needed; tls_disable = true is only allowed on loopback"))
 	}
-	return errors.Join(append(found, l.checkConnections(), c.Listener.completeClients())...)
+	return errors.Join(append(found, l.checkConnections(maxOpenFiles()), c.Listener.completeClients())...)
 }
 
 // IsLoopback reports whether the host of a host:port is a loopback address or "localhost".
@@ -76,38 +64,6 @@ func IsLoopback(address string) bool {
 	}
 	addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
 	return err == nil && addr.Unmap().IsLoopback()
-}
-
-// limitConnections fills in defaults for the connection limits that are not configured.
-func (l *Listener) limitConnections() {
-	if l.MaxConnections == 0 {
-		l.MaxConnections = max(defaultConnections, l.MaxPerSource)
-	}
-	if l.MaxPerSource == 0 {
-		l.MaxPerSource = l.MaxConnections / 2
-	}
-}
-
-func (l *Listener) checkConnections() error {
-	files := maxOpenFiles()
-	switch {
-	case l.MaxConnections < minConnections:
-		return fieldErrorf("max_connections", "want at least %d, not %d", minConnections, l.MaxConnections)
-	case l.MaxPerSource < 1 || l.MaxPerSource > l.MaxConnections:
-		return fieldErrorf("max_connections_per_source", "want 1 to %d, which is max_connections, not %d", l.MaxConnections, l.MaxPerSource)
-	case l.MaxConnections > defaultConnections && uint64(l.MaxConnections)+spareFiles > files:
-		return fieldErrorf("max_connections", "%d connections need %d open files, and this process may have %d: raise its limit (LimitNOFILE, ulimit -n)", l.MaxConnections, l.MaxConnections+spareFiles, files)
-	}
-	return nil
-}
-
-// maxOpenFiles returns the process's hard limit on open files.
-func maxOpenFiles() uint64 {
-	var limit unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
-		return 1 << 62 // unknown, so assume there is no limit
-	}
-	return limit.Max
 }
 
 // loadTLS loads the certificate and the clients' CAs if TLS is enabled. It runs before the data directory is created, so
