@@ -11,12 +11,13 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/signet-kms/signet/client"
 )
 
 const (
-	maxConnections = 512                      // for each socket
-	maxRequest     = 1<<20 + pkcs11HeaderSize // bytes
+	maxConnections = 512 // for each socket
 	// transferTimeout limits the time to receive a request or send a response. A connection may be idle for longer,
 	// because ssh keeps one open while a person answers its prompts.
 	transferTimeout = 30 * time.Second
@@ -27,12 +28,13 @@ type Agent struct {
 	transit client.Transit
 	keys    []*key // the index is the PKCS #11 slot
 	report  func(what string, err error)
+	budget  *semaphore.Weighted // the bytes of requestBudget, shared by both sockets
 }
 
 // New reads the keys, and fails if tools can't use one of them. Neither protocol can carry an error message, so the
 // agent later passes each error to report, along with a description of what failed.
 func New(ctx context.Context, transit client.Transit, refs []Ref, report func(what string, err error)) (*Agent, error) {
-	a := &Agent{transit: transit, report: report}
+	a := &Agent{transit: transit, report: report, budget: semaphore.NewWeighted(requestBudget)}
 	for _, ref := range refs {
 		k := &key{Ref: ref, label: ref.Name}
 		if slices.ContainsFunc(refs, func(other Ref) bool { return other.Name == ref.Name && other != ref }) {
@@ -86,25 +88,18 @@ func (a *Agent) serve(ctx context.Context, l net.Listener, handle handler) {
 }
 
 // exchange handles one request. In both protocols, each message follows its length as a big-endian uint32.
-func (a *Agent) exchange(ctx context.Context, conn net.Conn, in io.Reader, handle handler) (err error) {
+func (a *Agent) exchange(ctx context.Context, conn net.Conn, in io.Reader, handle handler) error {
 	var size uint32
 	_ = conn.SetDeadline(time.Time{})
 	if err := binary.Read(in, binary.BigEndian, &size); err != nil {
 		return err
 	}
-	_ = conn.SetReadDeadline(time.Now().Add(transferTimeout))
-	var request []byte
-	if size > maxRequest {
-		a.report("rejected a request", fmt.Errorf("it has %d bytes, but the limit is 1 MiB", size))
-		_, err = io.CopyN(io.Discard, in, int64(size))
-	} else {
-		request = make([]byte, size)
-		_, err = io.ReadFull(in, request)
-	}
+
+	response, err := a.receive(ctx, conn, in, int64(size), handle)
 	if err != nil {
 		return err
 	}
-	response := handle(ctx, request)
+
 	_ = conn.SetWriteDeadline(time.Now().Add(transferTimeout))
 	_, err = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(response))), response...))
 	return err
