@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -19,6 +20,10 @@ const (
 	// afterKill is how long to wait for a killed command's output pipes to close. A child process
 	// of the command could otherwise keep them open forever.
 	afterKill = time.Second
+	// abandonAfter is how long a command or a file read may outlast its timeout before the seal stops waiting for it.
+	abandonAfter = 5 * time.Second
+	// maxBlocked is the number of commands or file reads that one seal may have in progress.
+	maxBlocked = 4
 )
 
 // ExecConfig configures the commands that wrap and unwrap the root key. Each command is an absolute
@@ -45,13 +50,14 @@ type Exec struct {
 	name         string
 	wrap, unwrap []string
 	timeout      time.Duration
+	running      detach.Limit
 }
 
 var _ seal.Wrapper = (*Exec)(nil)
 
 // NewExec validates c without running any command. Errors are of type *FieldError.
 func NewExec(c ExecConfig) (*Exec, error) {
-	e := &Exec{name: c.Name, wrap: c.Wrap, unwrap: c.Unwrap, timeout: c.Timeout}
+	e := &Exec{name: c.Name, wrap: c.Wrap, unwrap: c.Unwrap, timeout: c.Timeout, running: detach.NewLimit(maxBlocked)}
 	if e.name == "" {
 		e.name = "exec"
 	}
@@ -97,14 +103,38 @@ func (e *Exec) Unwrap(ctx context.Context, w seal.Wrapping, _ []byte) ([]byte, e
 	return e.run(ctx, "unwrap", e.unwrap, w.Blob)
 }
 
+// run returns a command's output. It returns even if the command can't be killed, as when the command is waiting for
+// a hung volume or device. Its callers hold locks that unsealing and shutdown need.
 func (e *Exec) run(caller context.Context, verb string, command []string, stdin []byte) ([]byte, error) {
+	timed, cancel := context.WithTimeout(caller, e.timeout)
+	defer cancel()
+	patience, release := detach.WithGrace(timed, abandonAfter)
+	defer release()
+
+	input := bytes.Clone(stdin) // the caller wipes stdin as soon as run returns
+	out, err := detach.Call(patience, e.running, func() ([]byte, error) {
+		defer clear(input)
+		return e.runToEnd(caller, timed, verb, command, input)
+	})
+	if errors.Is(err, detach.ErrNotStarted) {
+		clear(input)
+	}
+	if errors.Is(err, detach.ErrBlocked) {
+		text := fmt.Sprintf("its %s command is blocked and can't be stopped; check the volumes and devices that it uses", verb)
+		return nil, &Failure{text: text, cause: timed.Err()}
+	}
+	return out, err
+}
+
+// runToEnd runs a command, kills it when timed is done, and waits for it to exit.
+func (e *Exec) runToEnd(caller, timed context.Context, verb string, command []string, stdin []byte) ([]byte, error) {
 	// NewExec checked the command's owner and permissions at startup. Check again, because a seal
 	// migration may run the command months later.
 	if err := checkCommand(command, trustedUsers()); err != nil {
 		return nil, &Failure{text: fmt.Sprintf("its %s command was not run: %v", verb, err)}
 	}
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(caller, e.timeout)
+	ctx, cancel := context.WithCancel(timed)
 	defer cancel()
 	stdout := &boundedBuffer{limit: maxOutput, overflow: cancel}
 	stderr := &boundedBuffer{limit: maxStderr, overflow: func() {}}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -42,6 +43,7 @@ type Transit struct {
 	timeout          time.Duration
 	retryWait        time.Duration // delay before the first retry
 	tls              tlsFiles
+	reading          detach.Limit                      // for the token file and the TLS files
 	status           *atomic.Pointer[seal.TokenStatus] // result of the latest token renewal; set by KeepToken
 }
 
@@ -54,6 +56,7 @@ const defaultTimeout = 10 * time.Second
 func NewTransit(c TransitConfig) (*Transit, error) {
 	t := &Transit{mount: strings.Trim(c.MountPath, "/"), key: c.KeyName, namespace: strings.Trim(c.Namespace, "/"), timeout: c.Timeout}
 	t.retryWait, t.status = firstRetryWait, new(atomic.Pointer[seal.TokenStatus])
+	t.reading = detach.NewLimit(maxBlocked)
 	if t.mount == "" {
 		t.mount = "transit"
 	}

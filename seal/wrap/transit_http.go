@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/internal/detach"
 )
 
 // maxResponse is the maximum size of a KMS response in bytes.
@@ -96,7 +97,7 @@ var errBadResponse = errors.New("returned a response that is not the JSON of a t
 // Errors: *statusError, errBadResponse, *tokenError, *Failure (for bad TLS files), and context and
 // network errors.
 func (t *Transit) request(ctx context.Context, method, path string, in, out any) error {
-	client, err := t.tls.httpClient()
+	client, err := readFiles(ctx, t.reading, t.tls.httpClient)
 	if err != nil {
 		return &Failure{text: err.Error()}
 	}
@@ -112,7 +113,7 @@ func (t *Transit) request(ctx context.Context, method, path string, in, out any)
 		return err
 	}
 	if path != "sys/seal-status" { // every route except sys/seal-status needs the token
-		token, err := t.token.read()
+		token, err := readFiles(ctx, t.reading, t.token.read)
 		if err != nil {
 			return &tokenError{err}
 		}
@@ -142,6 +143,20 @@ func (t *Transit) request(ctx context.Context, method, path string, in, out any)
 		return errBadResponse
 	}
 	return nil
+}
+
+var errFilesBlocked = errors.New("reading the seal's files is blocked; check the volume that contains them")
+
+// readFiles calls read, but doesn't wait indefinitely for a hung volume.
+func readFiles[T any](ctx context.Context, limit detach.Limit, read func() (T, error)) (T, error) {
+	patience, release := detach.WithGrace(ctx, abandonAfter)
+	defer release()
+
+	result, err := detach.Call(patience, limit, read)
+	if errors.Is(err, detach.ErrBlocked) {
+		err = errFilesBlocked
+	}
+	return result, err
 }
 
 // tokenError is a failure to read a usable token. Its message contains no secret and is shown

@@ -21,7 +21,8 @@ func startAutoUnseal(ctx context.Context, cfg *config.Config, logger hclog.Logge
 	var running sync.WaitGroup
 	running.Go(func() { service.Sealing.AutoUnseal(ctx) })
 	for _, t := range cfg.RenewedSeals {
-		running.Go(func() { t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name()))) })
+		// Shutdown doesn't wait for this, because the token's file may be on a hung volume.
+		go t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name())))
 	}
 	return func() {
 		cancel()
