@@ -12,13 +12,22 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// scheduleRetry is the longest wait before a failed backup is retried.
-const scheduleRetry = time.Minute
+const (
+	// scheduleRetry is the longest wait before a failed backup is retried.
+	scheduleRetry = time.Minute
+
+	// stalledAfter is how long a scheduled backup may take before the node reports a stall.
+	stalledAfter = 5 * time.Minute
+
+	// stopGrace is how long shutdown waits for a scheduled backup to finish.
+	stopGrace = 5 * time.Second
+)
 
 // scheduleStats holds the metrics of scheduled backups.
 type scheduleStats struct {
@@ -30,12 +39,39 @@ type scheduleStats struct {
 // RunSchedule writes backups at the configured interval while this node is the leader. A new leader
 // looks for earlier backups only in its own backup directory, so a leadership change may cause an
 // extra backup.
+//
+// RunSchedule returns soon after ctx is done, even if the directory is on a hung volume.
 func (s *Service) RunSchedule(ctx context.Context) {
-	plan := s.cfg.Snapshots
-	if plan.Every == 0 {
+	if s.cfg.Snapshots.Every == 0 {
 		return
 	}
+
+	patience, release := detach.WithGrace(ctx, stopGrace)
+	defer release()
+
+	finished := detach.Do(patience, func() { s.followSchedule(ctx) })
+	if !finished {
+		s.log.Warn("stopping without finishing a scheduled backup", "directory", s.cfg.Snapshots.Dir)
+	}
+}
+
+// watchDirectory reports a stall if done isn't called in time.
+func (s *Service) watchDirectory() (done func()) {
+	s.busySince.Store(new(time.Now()))
+	return func() { s.busySince.Store(nil) }
+}
+
+func (s *Service) directoryStalled() bool {
+	since := s.busySince.Load()
+	return since != nil && time.Since(*since) >= stalledAfter
+}
+
+func (s *Service) followSchedule(ctx context.Context) {
+	plan := s.cfg.Snapshots
+	done := s.watchDirectory()
 	last := newestBackup(plan.Dir)
+	done()
+
 	for ctx.Err() == nil {
 		s.attempts.setDue(last.Add(plan.Every))
 		clock.Sleep(ctx, min(500*time.Millisecond, plan.Every/4))
@@ -68,6 +104,9 @@ func (s *Service) RunSchedule(ctx context.Context) {
 // scheduledBackup writes a backup and a matching tombstones file. It removes old backups only after
 // it has read both new files back.
 func (s *Service) scheduledBackup() (name string, size int64, err error) {
+	done := s.watchDirectory()
+	defer done()
+
 	dir := s.cfg.Snapshots.Dir
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", 0, err

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/backup"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 	"github.com/signet-kms/signet/seal"
@@ -203,10 +205,19 @@ func readHead(path string) (*backup.Meta, []byte) {
 }
 
 // BackupsBefore returns the paths of this node's scheduled backups that were written before the
-// given generation of shares, oldest first.
-func (s *Service) BackupsBefore(clusterID string, generation uint32) (paths []string) {
-	for _, name := range backupsIn(s.cfg.Snapshots.Dir) {
-		path := filepath.Join(s.cfg.Snapshots.Dir, name)
+// given generation of shares, oldest first. It fails after two seconds if the directory is on a hung
+// volume, because the response that delivers a rekey's new shares waits for it.
+func (s *Service) BackupsBefore(clusterID string, generation uint32) ([]string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
+	defer cancel()
+	return detach.Call(ctx, s.listing, func() ([]string, error) {
+		return backupsBefore(s.cfg.Snapshots.Dir, clusterID, generation), nil
+	})
+}
+
+func backupsBefore(dir, clusterID string, generation uint32) (paths []string) {
+	for _, name := range backupsIn(dir) {
+		path := filepath.Join(dir, name)
 		_, encoded := readHead(path)
 		if r, err := seal.ParseRecord(encoded); err == nil && r.ClusterID == clusterID && r.Generation < generation {
 			paths = append(paths, path)

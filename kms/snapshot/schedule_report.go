@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
@@ -26,6 +27,7 @@ const (
 	opSchedule    = "snapshots" // peer request for a scheduleReport; a sealed node answers too, since it may have led before
 	reportTimeout = 2 * time.Second
 	maxListed     = 100 // backups in a report, and in the response
+	maxListings   = 4   // concurrent reads of the backup directory
 	maxFailures   = 20  // failures that a node remembers
 )
 
@@ -115,25 +117,9 @@ func (s *Service) reportOf(ctx context.Context, id string) (r scheduleReport) {
 	return r
 }
 
-// handleReport reads the directory in a goroutine of its own, one at a time, so that a network file
-// system that hangs holds neither requests nor a growing number of threads.
+// handleReport returns this node's report. It fails when ctx is done, even if the backup directory is on a hung volume.
 func (s *Service) handleReport(ctx context.Context, _ string, _ []byte) ([]byte, error) {
-	select {
-	case s.listing <- struct{}{}:
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	done := make(chan scheduleReport, 1)
-	go func() {
-		defer func() { <-s.listing }()
-		done <- s.ownReport()
-	}()
-	select {
-	case r := <-done:
-		return json.Marshal(r)
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+	return detach.Call(ctx, s.listing, func() ([]byte, error) { return json.Marshal(s.ownReport()) })
 }
 
 func (s *Service) ownReport() scheduleReport {

@@ -2,10 +2,13 @@ package snapshot
 
 import (
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -26,8 +29,9 @@ type Service struct {
 
 	scheduled     scheduleStats
 	attempts      attempts
-	listing       chan struct{} // held while the backup directory is read for a report
-	readingBackup sync.Mutex    // held while an uploaded backup is in memory
+	busySince     atomic.Pointer[time.Time] // when the schedule began to use the directory; nil while it is idle
+	listing       detach.Limit              // for reading the backup directory on behalf of a request
+	readingBackup sync.Mutex                // held while an uploaded backup is in memory
 }
 
 // New returns the backup service for n. Call it before the node is unsealed.
@@ -41,8 +45,12 @@ func New(n *node.Node) *Service {
 		audit:    n.Audit,
 		log:      n.Log,
 		cfg:      n.Config,
-		listing:  make(chan struct{}, 1),
+		listing:  detach.NewLimit(maxListings),
 	}
 	n.Replica.HandlePeer(opSchedule, s.handleReport)
+	n.Replica.WatchStall(replica.Stall{
+		Cause:   "backup",
+		Message: "a scheduled backup has taken over five minutes, so the backup directory may be on a hung volume",
+	}, s.directoryStalled)
 	return s
 }

@@ -78,7 +78,11 @@ func (s *Service) handleReport(_ context.Context, _ string, body []byte) ([]byte
 	case s.node.Replica.View() == nil:
 		out.State = wire.RekeySealed
 	}
-	old := s.oldBackups(record.ClusterID, generation)
+	old, err := s.oldBackups(record.ClusterID, generation)
+	if err != nil { // an empty list would wrongly say that the earlier shares open nothing here
+		s.node.Log.Warn("can't list the backup directory for the rekey report", "error", err)
+		return nil, err
+	}
 	out.OldBackupCount, out.OldBackups = len(old), old[max(0, len(old)-maxListedBackups):]
 	return json.Marshal(out)
 }

@@ -21,7 +21,7 @@ const (
 // Service replaces the root key. It is safe for concurrent use.
 type Service struct {
 	node       *node.Node
-	oldBackups func(clusterID string, generation uint32) []string
+	oldBackups func(clusterID string, generation uint32) ([]string, error)
 
 	purged   atomic.Uint64 // mark of the last purge that this process completed; see raftstore.Store.Purge
 	attempts sync.Map      // set of the switchRequest.Attempt values that this node waits for
@@ -29,7 +29,7 @@ type Service struct {
 
 // New returns the service of a node that has not been unsealed yet. oldBackups lists the node's
 // backup files that predate a generation of shares, oldest first.
-func New(n *node.Node, oldBackups func(clusterID string, generation uint32) []string) *Service {
+func New(n *node.Node, oldBackups func(clusterID string, generation uint32) ([]string, error)) *Service {
 	s := &Service{node: n, oldBackups: oldBackups}
 	n.Replica.HandlePeer(opSwitch, s.handleSwitch)
 	n.Replica.HandlePeer(opExpect, s.handleExpect)
