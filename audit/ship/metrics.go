@@ -34,6 +34,7 @@ func (s *Shipper) Collectors() []prometheus.Collector {
 type stats struct {
 	position       atomic.Uint64 // seq of the last record sent
 	oldest         atomic.Int64  // time of the first unsent record, in Unix nanoseconds; 0 if there is none
+	lastStep       atomic.Int64  // when the worker last looked for new records, in Unix nanoseconds
 	failing        atomic.Bool
 	sent, failures atomic.Uint64
 	lost           map[string]*atomic.Uint64 // reason → records
@@ -53,6 +54,10 @@ func (w *worker) lagRecords() float64 {
 
 func (w *worker) lagSeconds() float64 {
 	oldest := w.oldest.Load()
+	if oldest == 0 && w.lagRecords() > 0 {
+		// The worker hasn't seen these records. It may be blocked, for example while it checks a file on a hung volume.
+		oldest = w.lastStep.Load()
+	}
 	if oldest == 0 {
 		return 0
 	}

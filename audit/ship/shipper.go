@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/internal/detach"
 )
 
 // Options configures New.
@@ -80,17 +81,22 @@ func (s *Shipper) Close() {
 		if s.cancel == nil || len(s.workers) == 0 {
 			return
 		}
-		s.final = s.syncLog()
-		close(s.stopping)
 		defer s.cancel()
-		defer time.AfterFunc(s.o.flush, s.cancel).Stop()
-		done := make(chan struct{})
-		go func() { s.running.Wait(); close(done) }()
-		select {
-		case <-done:
-		case <-time.After(s.o.flush + 3*time.Second): // a write to a hung mount or terminal cannot be interrupted
-		}
+
+		// A write to a hung volume or terminal can't be interrupted.
+		patience, cancel := context.WithTimeout(context.Background(), s.o.flush+3*time.Second)
+		defer cancel()
+		detach.Do(patience, s.finish)
 	})
+}
+
+// finish tells the sinks to deliver the remaining records, and waits for them to stop.
+func (s *Shipper) finish() {
+	s.final = s.syncLog()
+	close(s.stopping)
+
+	defer time.AfterFunc(s.o.flush, s.cancel).Stop()
+	s.running.Wait()
 }
 
 // syncLog syncs the active segment and returns the last durable seq. With audit.DurabilityOS the

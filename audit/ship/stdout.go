@@ -20,7 +20,7 @@ func stdoutKind() kind {
 const pipeShare = 16 << 10
 
 // stdoutTransport writes lines to stdout. It avoids filling a pipe or socket, because stderr may be
-// the same one, and the server's own log would then block. The process must catch SIGPIPE.
+// the same one, and the server's own log would then lose lines. The process must catch SIGPIPE.
 type stdoutTransport struct {
 	file *os.File
 	torn bool // a failed write left part of a line, as on a full disk

@@ -68,6 +68,7 @@ func (w *worker) run(ctx context.Context) {
 
 // step sends one batch of the records up to limit, and returns how long to pause.
 func (w *worker) step(ctx context.Context, limit uint64, stopping bool) (time.Duration, error) {
+	w.lastStep.Store(w.shipper.o.Audit.Now().UnixNano())
 	if !w.restored {
 		if err := w.restore(ctx); err != nil {
 			return 0, err
