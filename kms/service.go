@@ -145,6 +145,7 @@ func (s *Service) Close() error {
 // be served without a token.
 func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	public, private = s.Sys.Collectors()
+	private = append(private, s.Core.Config.Metrics...)
 	private = append(private, s.Shipper.Collectors()...)
 	private = append(private, s.Cosign.Collectors()...)
 	private = append(private, s.Members.Collector())

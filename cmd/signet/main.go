@@ -85,7 +85,7 @@ log.`,
 	add(groupAccess, authcmd.Commands(c)...)
 	add(groupAccess, approvalcmd.NewCommand(c))
 	add(groupOperate, applycmd.Commands(c)...)
-	add(groupOperate, servercmd.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
+	add(groupOperate, servercmd.NewCommand(c), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
 	add(groupOther, buildinfo.NewCommand(c))
 	addCompletion(c, root)
 	root.SetHelpCommandGroupID(groupOther)

@@ -5,6 +5,7 @@
 // and package servercmd has its flags and output. It is empty on platforms other than Linux and macOS.
 //
 // A node is reported as ready only once it is listening. After a fatal error, the node sends no more responses.
+// A blocked stdout or stderr never stops the node, as package logqueue explains.
 //
 // Start reading at Run in server.go.
 package server

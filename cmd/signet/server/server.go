@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -21,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/cmd/signet/server/certificate"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
+	"github.com/signet-kms/signet/cmd/signet/server/logqueue"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
 )
@@ -32,7 +32,7 @@ type Options struct {
 	// Ready is called once the node listens, and before an audit sink can write to stdout. An error stops the node.
 	Ready func(Status) error
 
-	Log                io.Writer
+	Log                *logqueue.Queue // the caller finishes it after reporting the error from Run
 	Version, BuildDate string
 	DevRootToken       string // the root token for a new development node; if empty, it is random
 }
@@ -57,9 +57,7 @@ func Run(ctx context.Context, o Options) error {
 	if err := cfg.Prepare(); err != nil {
 		return err
 	}
-	logger := hclog.New(&hclog.LoggerOptions{
-		Name: "signet", Level: hclog.LevelFromString(cfg.LogLevel), Output: o.Log, JSONFormat: cfg.LogFormat == "json",
-	})
+	logger := newLogger(cfg, o.Log)
 	tuneGC()
 	for _, warning := range harden() {
 		logger.Warn("the process could not be hardened fully", "what", warning)
@@ -71,6 +69,7 @@ func Run(ctx context.Context, o Options) error {
 	}
 	settings := cfg.Service(logger, o.Version)
 	settings.Peers = peers(cfg.RetryJoins())
+	settings.Metrics = append(settings.Metrics, droppedLinesMetric(o.Log))
 	service, err := kms.Open(settings)
 	if err != nil {
 		return cfg.OpenError(err)
@@ -80,6 +79,7 @@ func Run(ctx context.Context, o Options) error {
 			logger.Error("could not close cleanly; acknowledged writes are on disk", "error", err)
 		}
 	}()
+	watchLog(service, o.Log)
 	root, err := openDev(ctx, cfg, o.DevRootToken, service, logger)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func Run(ctx context.Context, o Options) error {
 	web := trackConnections(server.HTTPServer())
 	served := make(chan error, 1)
 	go func() { served <- web.Serve(listener) }()
-	err = o.Ready(Status{
+	err = announce(o, logger, Status{
 		URL: url, Sealed: service.Sealing.SealStatus().Sealed, AuditLog: filepath.Join(cfg.Audit.Path, "audit.log"), RootToken: root,
 	})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/ship"
@@ -67,6 +68,8 @@ type Config struct {
 	Peers       []Peer // if there are any, a new node waits to join their cluster
 
 	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
+
+	Metrics []prometheus.Collector // the daemon's own metrics, which the node serves with its others
 
 	OutboundTimeout time.Duration // set only by tests; see outbound.Policy
 }

@@ -15,6 +15,6 @@ import (
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"signet": func() {
 		c := &cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
-		os.Exit(c.Execute(cli.Group("signet", "", NewCommand()), os.Args[1:]))
+		os.Exit(c.Execute(cli.Group("signet", "", NewCommand(c)), os.Args[1:]))
 	}})
 }

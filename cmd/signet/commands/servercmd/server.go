@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/server"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
+	"github.com/signet-kms/signet/cmd/signet/server/logqueue"
 )
 
 // serverFlags are the flags of signet server.
@@ -64,7 +65,7 @@ func acceptVaultFlags(cmd *cobra.Command) {
 }
 
 // NewCommand returns "signet server".
-func NewCommand() *cobra.Command {
+func NewCommand(c *cli.Env) *cobra.Command {
 	var f serverFlags
 	cmd := &cobra.Command{
 		Use:   "server",
@@ -95,7 +96,12 @@ Once it is listening, the node prints one line on stdout: signet ready addr=… 
 			if f.check {
 				return checkConfig(f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
-			return runServer(cmd.Context(), f, cmd.OutOrStdout(), cmd.ErrOrStderr())
+
+			// The final error goes through the queue too, so that it follows the log and can't block the exit.
+			log := logqueue.New(c.Stderr)
+			c.Stderr = log
+			c.AtExit = log.Finish
+			return runServer(cmd.Context(), f, cmd.OutOrStdout(), log)
 		},
 	}
 	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL or JSON)")
@@ -111,7 +117,7 @@ Once it is listening, the node prints one line on stdout: signet ready addr=… 
 }
 
 // runServer runs a node until it stops.
-func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) error {
+func runServer(ctx context.Context, f serverFlags, stdout io.Writer, stderr *logqueue.Queue) error {
 	if err := f.validate(); err != nil {
 		return err
 	}

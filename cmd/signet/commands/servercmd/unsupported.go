@@ -12,7 +12,7 @@ import (
 )
 
 // NewCommand returns a "signet server" that always fails.
-func NewCommand() *cobra.Command {
+func NewCommand(*cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "server", Short: "run a node (on Linux and macOS)", DisableFlagParsing: true,
 		RunE: func(*cobra.Command, []string) error { return cli.ErrUnsupportedOS },
