@@ -41,7 +41,7 @@ func (w *Warnings) WarnAs(severity Severity, texts ...string) {
 
 // WarnCoded is like WarnAs, for a warning that clients recognize by its subcode.
 func (w *Warnings) WarnCoded(severity Severity, subcode wire.Subcode, text string) {
-	if next := (warning{text, severity, subcode}); !slices.Contains(w.list, next) {
+	if next := (warning{Shorten(text), severity, subcode}); !slices.Contains(w.list, next) {
 		w.list = append(w.list, next)
 	}
 }

@@ -34,8 +34,16 @@ func bodyTooLarge(limit int64) error {
 }
 
 // DescribeError returns the HTTP status, code and messages for err. Errors other than errs.Error
-// become "internal error"; their details belong in the server log.
+// become "internal error"; their details belong in the server log. Overlong messages are shortened.
 func DescribeError(err error) (status int, code wire.Code, texts []string) {
+	status, code, texts = describeInFull(err)
+	for i, text := range texts {
+		texts[i] = errs.Shorten(text)
+	}
+	return status, code, texts
+}
+
+func describeInFull(err error) (status int, code wire.Code, texts []string) {
 	var known *errs.Error
 	if !errors.As(err, &known) {
 		return http.StatusInternalServerError, wire.Internal, []string{errInternalMsg}
