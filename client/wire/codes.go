@@ -218,7 +218,7 @@ const (
 	// NoLease (503): the node is not currently allowed to serve requests, for example because its
 	// lease from the leader has expired. Any result it had computed was withheld.
 	NoLease Code = "no_lease"
-	// AuditUnavailable (503): the audit log cannot be written (disk full, directory missing), and
+	// AuditUnavailable (503): the audit log cannot be written (disk full or hung, directory missing), and
 	// every operation needs an audit record.
 	AuditUnavailable Code = "audit_unavailable"
 	// AuditContradicted (409): a record cannot be proved, because the node's files differ from the

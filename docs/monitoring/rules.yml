@@ -210,6 +210,12 @@ groups:
         annotations:
           summary: "The sink {{ $labels.sink }} of {{ $labels.instance }} has lost records"
           runbook: docs/audit-shipping.md
+      - alert: SignetLogLinesDropped
+        expr: increase(signet_log_dropped_lines_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped lines from its server log"
+          runbook: docs/operations.md#server-log
       - alert: SignetBackupFails
         expr: increase(signet_snapshot_failures_total[1h]) > 0
         labels: {severity: warning}

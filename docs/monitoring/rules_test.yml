@@ -2,6 +2,16 @@
 rule_files: [rules.yml]
 evaluation_interval: 1m
 tests:
+  - name: only recently dropped log lines fire an alert
+    interval: 1m
+    input_series:
+      - {series: 'signet_log_dropped_lines_total{job="signet",instance="a"}', values: 0 0 900x3}
+      - {series: 'signet_log_dropped_lines_total{job="signet",instance="b"}', values: 900x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SignetLogLinesDropped",instance="a"}', value: 1}
   - name: the rules of alarms fire once each, after 20 healthy minutes
     interval: 1m
     input_series:

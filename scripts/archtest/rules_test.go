@@ -15,7 +15,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
-	{"standard library only", "audit/operation kms/keycache"},
+	{"standard library only", "audit/operation kms/keycache internal/detach"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
