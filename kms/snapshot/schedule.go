@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/translate"
 )

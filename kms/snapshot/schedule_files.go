@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/backup"
+	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 	"github.com/signet-kms/signet/seal"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/internal/detach"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"

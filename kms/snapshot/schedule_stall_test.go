@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/signet-kms/signet/internal/detach"
+	"github.com/signet-kms/signet/kms/detach"
 )
 
 func TestALongBackupIsAStall(t *testing.T) {

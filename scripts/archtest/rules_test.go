@@ -15,7 +15,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
-	{"standard library only", "audit/operation kms/keycache internal/detach"},
+	{"standard library only", "audit/operation kms/keycache kms/detach"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
@@ -48,8 +48,8 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{reason: "auth methods are found through the mount table", from: "kms/mount kms/audit/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
 	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/profile kms/backup", to: "kms/clock raftstore seal audit"},
 	{reason: "raft carries bytes", from: "raftstore", to: "kms seal audit"},
-	{reason: "the seal works before anything else is open", from: "seal", to: "kms raftstore audit"},
-	{reason: "the audit log can be read without a node", from: "audit", to: "kms raftstore seal"},
+	{reason: "the seal works before anything else is open", from: "seal", to: "kms raftstore audit", toExcept: "kms/detach"},
+	{reason: "the audit log can be read without a node", from: "audit", to: "kms raftstore seal", toExcept: "kms/detach"},
 }
 
 // restricted lists identifiers that only some files may use.

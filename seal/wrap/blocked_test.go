@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/signet-kms/signet/internal/detach"
+	"github.com/signet-kms/signet/kms/detach"
 )
 
 func TestExecGivesUpOnBlockedCommands(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/internal/detach"
+	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/seal"
 )
 

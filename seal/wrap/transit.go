@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/signet-kms/signet/internal/detach"
+	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/seal"
 )
 
