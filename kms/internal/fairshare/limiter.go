@@ -1,0 +1,104 @@
+package fairshare
+
+import (
+	"sync"
+	"time"
+)
+
+// turnLength is how long a group may keep a slot while others are waiting. An operation that has started always
+// finishes, so a turn can be longer by one operation.
+const turnLength = 5 * time.Millisecond
+
+// Caller identifies who is asking for work. Groups get equal turns, and the members of a group share its turns.
+type Caller struct {
+	Group  string
+	Member string
+}
+
+// Limiter distributes a fixed number of slots. It is safe for concurrent use.
+type Limiter struct {
+	mu      sync.Mutex
+	free    []*slot // empty while any job is waiting
+	queue   entry
+	waiting int // number of jobs in queue
+}
+
+// slot is the permission to keep one CPU busy. Its fields belong to the job that holds it.
+type slot struct {
+	turnBegan time.Time
+	yielded   time.Time // when a holder last let other goroutines run
+}
+
+func (s *slot) turnIsOver() bool { return time.Since(s.turnBegan) >= turnLength }
+
+// New returns a Limiter that lets the given number of jobs run concurrently.
+func New(slots int) *Limiter {
+	l := &Limiter{}
+	for range slots {
+		l.free = append(l.free, &slot{})
+	}
+	return l
+}
+
+// Waiting returns the number of jobs that are waiting for a slot.
+func (l *Limiter) Waiting() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.waiting
+}
+
+// enter returns either a free slot or a place in the queue.
+func (l *Limiter) enter(caller Caller) (*slot, *entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if last := len(l.free) - 1; last >= 0 {
+		s := l.free[last]
+		l.free = l.free[:last]
+		s.turnBegan = time.Now()
+		return s, nil
+	}
+
+	l.waiting++
+	member := l.queue.child(caller.Group).child(caller.Member)
+	return nil, member.push(&entry{granted: make(chan *slot, 1)})
+}
+
+// leave gives up a place in the queue. If the job has been granted a slot in the meantime, leave returns that slot.
+func (l *Limiter) leave(place *entry) *slot {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	select {
+	case s := <-place.granted:
+		return s
+	default:
+		place.remove()
+		l.waiting--
+		return nil
+	}
+}
+
+// release passes a slot to the next job. The slot stays in the holder's group until its turn is over, so that a
+// group with short operations gets about as much time as a group with long ones.
+func (l *Limiter) release(s *slot, holder Caller) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if l.waiting == 0 {
+		l.free = append(l.free, s)
+		return
+	}
+
+	group := l.queue.children[holder.Group]
+	if group == nil || s.turnIsOver() {
+		group = l.queue.next()
+		s.turnBegan = time.Now()
+	}
+
+	member := group.next()
+	place := member.next()
+	place.remove()
+	l.waiting--
+	place.granted <- s
+}

@@ -1,0 +1,51 @@
+package fairshare
+
+import "container/list"
+
+// entry is a node in the tree of waiting jobs. The root's children are groups, their children are members, and the
+// leaves are jobs. A group or a member exists only while it has a waiting job. The zero value is an empty root.
+type entry struct {
+	name   string
+	parent *entry
+	place  *list.Element // this entry in parent.order
+
+	order    list.List         // the children, in the order of their next turns
+	children map[string]*entry // name → child; nil for a member, because jobs have no names
+
+	granted chan *slot // in a leaf, receives the job's slot
+}
+
+// child returns the group or member with the given name, and adds it if necessary.
+func (e *entry) child(name string) *entry {
+	if found := e.children[name]; found != nil {
+		return found
+	}
+
+	if e.children == nil {
+		e.children = map[string]*entry{}
+	}
+	e.children[name] = e.push(&entry{name: name})
+	return e.children[name]
+}
+
+// push adds a child behind all others, and returns it.
+func (e *entry) push(child *entry) *entry {
+	child.parent = e
+	child.place = e.order.PushBack(child)
+	return child
+}
+
+// next returns the child whose turn it is, and moves it behind all others. There must be a child.
+func (e *entry) next() *entry {
+	first := e.order.Front()
+	e.order.MoveToBack(first)
+	return first.Value.(*entry)
+}
+
+// remove deletes a leaf, and the member and group that it leaves empty.
+func (e *entry) remove() {
+	for ; e.parent != nil && e.order.Len() == 0; e = e.parent {
+		e.parent.order.Remove(e.place)
+		delete(e.parent.children, e.name)
+	}
+}
