@@ -227,12 +227,13 @@ const (
 	// StorageFull (503): the data directory's disk is almost full. Signing still works, and writes
 	// resume automatically when there is space.
 	StorageFull Code = "storage_full"
-	// Overloaded (503): too many requests or request bodies are in flight.
+	// Overloaded (503): too many requests or request bodies are in flight, or the request waited too long for CPU time.
 	Overloaded Code = "overloaded"
 	// IssuerUnavailable (503): the node lacks the token's key, and cannot fetch the keys of the foreign
 	// issuer. The token was not judged. Retry the request.
 	IssuerUnavailable Code = "issuer_unavailable"
-	// ClientLeft (503): the client disconnected before its batch finished. Retry the request.
+	// ClientLeft (503): the client disconnected during a batch, or while its request waited for CPU time.
+	// Retry the request.
 	ClientLeft Code = "client_left"
 	// RateLimited (429): a quota was exceeded, or too many wrong shares were submitted.
 	RateLimited Code = "rate_limited"

@@ -38,7 +38,7 @@ var (
 	NoLease             = New(http.StatusServiceUnavailable, wire.NoLease, "this node may be behind the cluster and does not answer until the leader has confirmed it; try again shortly, or ask another node")
 	AuditUnavailable    = New(http.StatusServiceUnavailable, wire.AuditUnavailable, "the audit log cannot be written, and nothing is done without its record")
 	AuditContradicted   = New(http.StatusConflict, wire.AuditContradicted, "the audit log contradicts its checkpoint")
-	ClientLeft          = New(http.StatusServiceUnavailable, wire.ClientLeft, "the client disconnected during its batch; the remaining items were skipped")
+	ClientLeft          = New(http.StatusServiceUnavailable, wire.ClientLeft, "the client disconnected before the request finished; the remaining work was skipped")
 	Busy                = New(http.StatusServiceUnavailable, wire.Overloaded, "the node is busy; nothing was done, try again shortly")
 	StorageFull         = New(http.StatusServiceUnavailable, wire.StorageFull, "the disk of the data directory is almost full; nothing was written")
 	OutcomeUnknown      = New(http.StatusConflict, wire.OutcomeUnknown, "the write was begun and its outcome is not known; read before trying again")

@@ -109,7 +109,7 @@ func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *
 	a.Note("encrypted_key", v.Name)
 	a.Note("encrypted_kid", v.KID)
 	a.Note("encrypted_version", fmt.Sprint(v.Number))
-	use, err := s.keys.Open(a.FurtherPass(gate.Right{Action: pass.Decrypt, Key: v.ID()}), pass.Decrypt, v.ID())
+	use, err := s.node.OpenKey(c, a.FurtherPass(gate.Right{Action: pass.Decrypt, Key: v.ID()}), pass.Decrypt, v.ID())
 	if err != nil {
 		return "", jose.ReasonNone, err
 	}

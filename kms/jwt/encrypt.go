@@ -97,7 +97,7 @@ func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *IssuerView, t
 	a.Note("encrypted_kid", e.version.KID)
 	a.Note("encrypted_version", fmt.Sprint(e.version.Number))
 	if to.alg == jose.Dir {
-		e.use, err = s.keys.Open(a.FurtherPass(gate.Right{Action: pass.Encrypt, Key: k.ID()}), pass.Encrypt, k.ID())
+		e.use, err = s.node.OpenKey(c, a.FurtherPass(gate.Right{Action: pass.Encrypt, Key: k.ID()}), pass.Encrypt, k.ID())
 		return e, err
 	}
 	public, err := jose.RecipientJWK(e.version.Public, to.alg, e.version.KID)
@@ -121,7 +121,7 @@ func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 	var out string
 	var err error
 	if e.jwk != nil {
-		out, err = keyring.EncryptTo(e.jwk, e.to.alg, e.to.enc, nestedType, token)
+		out, err = e.encryptToPublicKey(token)
 	} else if err = e.s.transit.ReserveEncryption(e.c, e.version); err == nil {
 		out, err = e.use.EncryptJWE(e.version, e.to.enc, nestedType, token)
 	}
@@ -132,4 +132,14 @@ func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 		return nil, notAllowed(&profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it is encrypted, and the profile allows %d", len(out), limit)}, nil)
 	}
 	return []byte(out), nil
+}
+
+func (e *encrypter) encryptToPublicKey(token []byte) (string, error) {
+	release, err := e.c.CPU().Acquire()
+	if err != nil {
+		return "", err
+	}
+	defer release()
+
+	return keyring.EncryptTo(e.jwk, e.to.alg, e.to.enc, nestedType, token)
 }

@@ -61,7 +61,7 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 	case t.foreign.Closed:
 		return checkOpen(t.foreign.Foreign)
 	default:
-		if t, _, err = r.s.signedAbroad(r.keyWait, t.foreign, text); err != nil {
+		if t, _, err = r.s.signedAbroad(r.keyWait, r.c, t.foreign, text); err != nil {
 			return err
 		} else if t.claims == nil {
 			return refuse("none of its present keys has signed it; if it is one all the same, revoke it by 'jti' or 'sub'")

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/claimvalue"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -80,17 +81,21 @@ func onlyForeign(base *errs.Error, name string) error {
 }
 
 // signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if none of
-// its own verifies the token. Error: errs.IssuerUnavailable.
-func (s *Service) signedAbroad(ctx context.Context, f *foreignView, text string) (t checkedToken, _ jose.Reason, err error) {
+// its own verifies the token. Errors: errs.IssuerUnavailable, errs.Busy, errs.ClientLeft.
+func (s *Service) signedAbroad(
+	ctx context.Context, c *node.Call, f *foreignView, text string,
+) (t checkedToken, _ jose.Reason, err error) {
 	t = checkedToken{jwt: text, foreign: f}
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
 	keys := s.ForeignKeys.Get(f.Foreign)
 	if err = keys.Err; err == nil {
-		t.foreignKey, err = keys.Keys.Signer(ctx, t.token)
+		t.foreignKey, err = keys.Keys.Signer(ctx, c.CPU(), t.token)
 	}
 	switch {
+	case fairshare.Rejected(err):
+		return t, "", err
 	case errors.Is(err, keysource.ErrAlg), errors.Is(err, keysource.ErrSignature):
 		return t, jose.ReasonBadSignature, nil
 	case errors.Is(err, keysource.ErrUnknownKey):
@@ -123,7 +128,7 @@ func parseForeignClaims(payload []byte) (*jose.Claims, error) {
 // signedForeign checks the signature of a foreign token. Of the issuer's values of iss and aud, it then
 // requires one that the token has, or else the first, on which the token fails.
 func (w *verifier) signedForeign(text string) (checkedToken, jose.Reason, error) {
-	t, reason, err := w.s.signedAbroad(w.keyWait, w.issuer.foreign, text)
+	t, reason, err := w.s.signedAbroad(w.keyWait, w.c, w.issuer.foreign, text)
 	if t.claims == nil {
 		return t, reason, err
 	}

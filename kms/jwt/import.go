@@ -40,7 +40,7 @@ func checkKID(kid string) error {
 // generating one if the import request is nil. It also returns the key's actual size in bytes.
 func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, spec keySpec, outbound bool, i *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
 	if i == nil {
-		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, spec.typ, spec.size)
+		v, err := s.transit.Generate(ctx, c, a, at.Mount, at.Name, at.Number, spec.typ, spec.size)
 		return v, spec.size, err
 	}
 	if err := checkKID(i.KID.Value); err != nil {

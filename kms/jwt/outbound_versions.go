@@ -231,7 +231,7 @@ func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersi
 	case ttl < time.Hour || ttl > maxPeriod:
 		return "", errs.Invalid("self_sign.ttl", "must be 1 hour to 10 years, not %s", ttl)
 	}
-	use, err := s.keys.Open(a.Pass(), pass.Sign, v.ID())
+	use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
 	if err != nil {
 		return "", err
 	}

@@ -26,9 +26,15 @@ type Proof struct {
 }
 
 // Check verifies the proof and returns the thumbprint of its key. The proof counts only after
-// [Service.UseProof]. Errors: errs.InvalidDPoPProof, errs.UseDPoPNonce.
+// [Service.UseProof]. Errors: errs.InvalidDPoPProof, errs.UseDPoPNonce, errs.Busy, errs.ClientLeft.
 func (p *Proof) Check(c *node.Call) (thumbprint string, err error) {
 	if p.parsed == nil {
+		release, err := c.CPU().Acquire() // the client chooses the key, and therefore the cost
+		if err != nil {
+			return "", err
+		}
+		defer release()
+
 		if p.parsed, err = dpop.Parse(p.Request); err != nil {
 			return "", errs.Rephrase(errs.InvalidDPoPProof, err.Error())
 		}

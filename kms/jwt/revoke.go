@@ -78,6 +78,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 		return nil, err
 	}
 	if r.issuer == nil { // r.command did not run, as the idempotency key was seen before, so look the items up now
+		c.MustFinish()
 		if err := r.find(issuer, nil); err != nil {
 			return nil, err
 		}
@@ -157,7 +158,11 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 	} else if r.issuer, err = FindIssuer(r.c.View, issuer); err != nil {
 		return err
 	}
+	defer r.c.ReleaseCPU()
 	for n := range r.items {
+		if err := r.c.PaceBatch(len(r.items)); err != nil {
+			return err
+		}
 		f := &r.found[n]
 		*f = revokeItem{}
 		if err := f.find(r, u, &r.items[n]); err != nil {

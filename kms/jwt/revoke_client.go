@@ -44,7 +44,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if i.key == nil {
 			return nil, fmt.Errorf("the issuer %s has no key", issuer)
 		}
-		u, err := s.keys.Open(a.Pass(), pass.Verify, i.key.ID())
+		u, err := s.node.OpenKey(c, a.Pass(), pass.Verify, i.key.ID())
 		if err != nil {
 			return nil, err
 		}

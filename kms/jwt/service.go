@@ -24,7 +24,6 @@ type Service struct {
 	replica  *replica.Replica
 	proposer *replica.Proposer
 	store    *raftstore.Store
-	keys     *keyring.Keyring
 	audit    *audit.Log
 	transit  *transit.Service
 	quota    *quota.Service
@@ -42,7 +41,6 @@ func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 		replica:  n.Replica,
 		proposer: n.Proposer,
 		store:    n.Store,
-		keys:     n.Keys,
 		audit:    n.Audit,
 		transit:  keys,
 		quota:    limits,
@@ -99,7 +97,7 @@ func (s *Service) openIssuer(c *node.Call, a *gate.Admission, name string, actio
 	case i.key == nil:
 		return nil, nil, fmt.Errorf("the issuer %s has no key", name)
 	}
-	u, err := s.keys.Open(a.Pass(), action, i.key.ID())
+	u, err := s.node.OpenKey(c, a.Pass(), action, i.key.ID())
 	return i, u, err
 }
 

@@ -175,9 +175,10 @@ func RefuseClaim(a *gate.Admission, err error) error {
 func (w *Minter) batch(c *node.Call, a *gate.Admission, reqs []SignRequest, out []SignResult) error {
 	a.Record.Items = len(reqs)
 	audited := make([]audit.ItemHash, len(reqs))
+	defer c.ReleaseCPU()
 	var stopped error
 	for n := range reqs {
-		if stopped = c.ClientLeft(a, n); stopped != nil {
+		if stopped = c.NextItem(a, n); stopped != nil {
 			audited = audited[:n]
 			break
 		}

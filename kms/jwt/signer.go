@@ -139,6 +139,17 @@ func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
 	return err
 }
 
+// AwaitCPU waits for one turn at the CPU if the issuer's signatures are expensive. Call it before a commit that Mint
+// will follow, because that is the last point at which an overloaded node can reject the request.
+// Errors: errs.Busy, errs.ClientLeft.
+func (w *Minter) AwaitCPU() error {
+	if !keyring.Expensive(w.issuer.signer.Type, pass.Sign) {
+		return nil
+	}
+	defer w.call.ReleaseCPU()
+	return w.call.CPU().Continue()
+}
+
 // Mint issues a token, and describes it in the audit record. at is its iat: the result of IssueAt, or
 // the time of the log entry that allows the token. Error: *RefusedClaim.
 func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out SignResult, err error) {
@@ -230,6 +241,7 @@ func (w *Minter) IssueAt(subject string) (int64, error) {
 	if earliest <= w.now {
 		return w.now, nil
 	}
+	w.call.ReleaseCPU()
 	for end := time.Now().Add(2 * time.Second); ; {
 		leader, err := s.store.Leases().LeaderTime()
 		if err != nil {

@@ -298,9 +298,10 @@ func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) erro
 	var cancel context.CancelFunc
 	w.keyWait, cancel = context.WithTimeout(w.keyWait, batchKeyWait)
 	defer cancel()
+	defer w.c.ReleaseCPU()
 	var stopped error
 	for n, text := range tokens {
-		if stopped = w.c.ClientLeft(a, n); stopped != nil {
+		if stopped = w.c.NextItem(a, n); stopped != nil {
 			audited = audited[:n]
 			break
 		}

@@ -68,6 +68,9 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 	if err != nil {
 		return err
 	}
+	if err := w.minter.AwaitCPU(); err != nil {
+		return err
+	}
 	w.minter.Bind(w.thumbprint)
 	if app := w.c.View.Application(w.client.Name); app != nil {
 		w.app = *app

@@ -94,7 +94,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 		if err := errs.First(t.check(k), checkRuleAllows(c.View.State, k, t.op.Action, t.batch)); err != nil {
 			return err
 		}
-		use, err := s.keys.Open(a.Pass(), t.op.Action, t.op.Key)
+		use, err := s.node.OpenKey(c, a.Pass(), t.op.Action, t.op.Key)
 		if err != nil {
 			return err
 		}
@@ -161,9 +161,10 @@ func runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, p
 	a.Record.Items = len(items)
 	hashes := make([]audit.ItemHash, len(items))
 	perChunk := audit.ChunkItems
+	defer c.ReleaseCPU()
 	var stopped error
 	for i := range items {
-		if stopped = c.ClientLeft(a, i); stopped != nil {
+		if stopped = c.NextItem(a, i); stopped != nil {
 			hashes = hashes[:i]
 			break
 		}

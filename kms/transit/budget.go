@@ -68,6 +68,7 @@ func (s *Service) ReserveEncryption(c *node.Call, v *keystate.KeyVersion) error 
 	if b.tryConsume() {
 		return nil
 	}
+	c.ReleaseCPU() // a reservation waits for the audit log and for Raft
 	b.reserveMu.Lock()
 	defer b.reserveMu.Unlock()
 	if b.tryConsume() {

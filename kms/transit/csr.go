@@ -61,7 +61,12 @@ func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.
 		if err := s.checkApproval(c, a, k, v, options, info); err != nil {
 			return err
 		}
-		sig, err := s.keys.Sign(a.Pass(), v, options, info)
+		use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
+		if err != nil {
+			return err
+		}
+		defer use.Close()
+		sig, err := use.Sign(v, options, info)
 		if err != nil {
 			return err
 		}

@@ -70,7 +70,7 @@ func (s *Service) auditContext(t *keyOperation, k *keystate.Key, it *Item) []aud
 // derivePublicKeys fills in the public keys of a derived Ed25519 key for a context. The versions
 // must be the copies that describeKey made. A version without a private key gets no public key.
 func (s *Service) derivePublicKeys(c *node.Call, a *gate.Admission, key KeyInfo, context []byte) error {
-	use, err := s.keys.Open(a.Pass(), pass.Verify, key.ID())
+	use, err := s.node.OpenKey(c, a.Pass(), pass.Verify, key.ID())
 	if err != nil {
 		return err
 	}

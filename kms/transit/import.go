@@ -71,7 +71,7 @@ func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admiss
 	if wrapping == nil {
 		return nil, 0, errs.Errorf(errs.BadRequest, "this mount has no wrapping key yet: read wrapping_key first, and wrap the key with it")
 	}
-	release, err := s.acquireKeygenSlot(ctx)
+	release, err := s.node.AcquireKeygen(ctx, c)
 	if err != nil {
 		return nil, 0, err
 	}

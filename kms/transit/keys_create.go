@@ -84,7 +84,7 @@ func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admis
 	if owner := k.Labelled().Owner; owner != "" {
 		a.Note("owner", owner)
 	}
-	v, err := s.Generate(ctx, a, k.Mount, k.Name, c.View.FirstVersion(k.Mount, k.Name), k.Type, int(k.KeySize))
+	v, err := s.Generate(ctx, c, a, k.Mount, k.Name, c.View.FirstVersion(k.Mount, k.Name), k.Type, int(k.KeySize))
 	if err != nil {
 		return nil, err
 	}
@@ -133,14 +133,16 @@ func checkAutoRotate(d time.Duration) error {
 
 // Generate creates key material and returns it as an uncommitted key version. It adds the version
 // number and kid to the audit record.
-func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name string, number uint32, typ keystate.KeyType, size int) (*keystate.KeyVersion, error) {
-	if typ.RSA() {
-		release, err := s.acquireKeygenSlot(ctx)
-		if err != nil {
-			return nil, err
-		}
-		defer release()
+func (s *Service) Generate(
+	ctx context.Context, c *node.Call, a *gate.Admission,
+	mount, name string, number uint32, typ keystate.KeyType, size int,
+) (*keystate.KeyVersion, error) {
+	release, err := s.acquireToGenerate(ctx, c, typ)
+	if err != nil {
+		return nil, err
 	}
+	defer release()
+
 	g, err := s.keys.Generate(a.Pass(), mount, name, number, typ, size)
 	if err != nil {
 		return nil, err
@@ -152,14 +154,13 @@ func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name s
 	}, nil
 }
 
-// acquireKeygenSlot waits for a slot to generate an RSA key or unwrap an imported key. Slots are
-// limited because RSA generation occupies a CPU for seconds and would starve signing. Other key
-// types are quick to generate and need no slot. Error: errs.Busy.
-func (s *Service) acquireKeygenSlot(ctx context.Context) (release func(), err error) {
-	select {
-	case s.keygenSlots <- struct{}{}:
-		return func() { <-s.keygenSlots }, nil
-	case <-ctx.Done():
-		return nil, errs.Errorf(errs.Busy, "too many keys are being generated; nothing was done, try again")
+// acquireToGenerate waits for the CPU time to generate a key of the given type. Errors: errs.Busy, errs.ClientLeft.
+func (s *Service) acquireToGenerate(ctx context.Context, c *node.Call, t keystate.KeyType) (release func(), err error) {
+	switch {
+	case t.RSA():
+		return s.node.AcquireKeygen(ctx, c)
+	case keyring.Expensive(t, pass.Generate):
+		return c.CPU().Acquire()
 	}
+	return func() {}, nil
 }

@@ -45,7 +45,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 		if err := errs.First(checkRotationAllowed(k), checkNotPending(c, k)); err != nil {
 			return nil, err
 		}
-		v, err := s.Generate(ctx, a, k.Mount, k.Name, k.Latest+1, k.Type, int(k.KeySize))
+		v, err := s.Generate(ctx, c, a, k.Mount, k.Name, k.Latest+1, k.Type, int(k.KeySize))
 		if err != nil {
 			return nil, err
 		}

@@ -82,7 +82,7 @@ func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission
 	if len(text) == 0 {
 		return nil, errs.Errorf(errs.BadRequest, "'backup' must be supplied: the output of 'vault read transit/backup/NAME'")
 	}
-	release, err := s.acquireKeygenSlot(ctx) // checking hundreds of RSA keys takes seconds
+	release, err := s.node.AcquireKeygen(ctx, c) // checking hundreds of RSA keys takes seconds
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package transit
 
 import (
-	"runtime"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,9 +22,8 @@ type Service struct {
 	audit    *audit.Log
 	log      hclog.Logger
 
-	budgets     sync.Map      // maps each VersionID to the *budget of encryptions that this node has reserved
-	keygenSlots chan struct{} // semaphore that limits how many RSA key generations and imports run at once
-	requests    mountCounts
+	budgets  sync.Map // maps each VersionID to the *budget of encryptions that this node has reserved
+	requests mountCounts
 }
 
 // Keyless runs the operations of a transit mount that use no key.
@@ -34,14 +32,13 @@ type Keyless struct{ node *node.Node }
 // New returns the transit service for n. Call it before the node is unsealed.
 func New(n *node.Node) *Service {
 	s := &Service{
-		Keyless:     Keyless{n},
-		node:        n,
-		replica:     n.Replica,
-		proposer:    n.Proposer,
-		keys:        n.Keys,
-		audit:       n.Audit,
-		log:         n.Log,
-		keygenSlots: make(chan struct{}, max(1, runtime.NumCPU()/2)),
+		Keyless:  Keyless{n},
+		node:     n,
+		replica:  n.Replica,
+		proposer: n.Proposer,
+		keys:     n.Keys,
+		audit:    n.Audit,
+		log:      n.Log,
 	}
 	n.Replica.OnCommand(s.onReservation)
 	n.Replica.OnSeal(s.budgets.Clear) // sealing discards this node's reserved encryptions, as a restart does

@@ -37,7 +37,7 @@ func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (
 	generate := read
 	generate.Action, generate.Key = pass.Generate, m.UUID+"/"+keystate.WrappingName
 	result, err := s.node.Write(ctx, c, generate, func(a *gate.Admission) (state.Command, error) {
-		v, err := s.Generate(ctx, a, m.UUID, keystate.WrappingName, 1, keystate.RSA4096, 0)
+		v, err := s.Generate(ctx, c, a, m.UUID, keystate.WrappingName, 1, keystate.RSA4096, 0)
 		if err != nil {
 			return nil, err
 		}

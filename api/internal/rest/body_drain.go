@@ -9,9 +9,6 @@ import (
 // beforeBody runs between authentication and reading the body. It refuses to read the body of a
 // caller who has no capability on the path.
 func (rq *Request) beforeBody() error {
-	if rq.Call != nil {
-		rq.Call.Client = rq.HTTP.Context()
-	}
 	switch {
 	case rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody:
 		if rq.Route.Timeout > Quick {

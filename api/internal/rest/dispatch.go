@@ -123,6 +123,7 @@ func (rq *Request) Begin(deferAudit bool) error {
 	call, err := rq.Server.KMS.Core.BeginAt(ctx, rq.Origin, d)
 	if err == nil {
 		call.Warnings = *rq.Warnings()
+		call.Client = rq.HTTP.Context()
 	}
 	rq.Call = call
 	return err

@@ -9,8 +9,8 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // place is a request in progress.
@@ -25,29 +25,7 @@ func placeOf(c *node.Call, follows bool) place {
 	if t.IsSession() {
 		t = cmp.Or(c.View.Token(t.Parent), t)
 	}
-	return place{t.Accessor, t.DisplayName, familyOf(c, t), follows}
-}
-
-// familyOf names the tokens that the holder of t may be able to make more of: those of its
-// application or role, or the descendants of its first ancestor. Root tokens are no ancestors here,
-// or most tokens would be one family.
-func familyOf(c *node.Call, t *authstate.Token) string {
-	for len(t.Parent) > 0 {
-		parent := c.View.Token(t.Parent)
-		if parent == nil || parent.Root() {
-			break
-		}
-		t = parent
-	}
-	switch {
-	case t.Application != "":
-		return "application " + t.Application
-	case t.FromLogin():
-		return "role " + strings.TrimSuffix(t.Path, "login") + t.Meta[authstate.LoginRole]
-	case t.Role != "" && len(t.Parent) == 0:
-		return "token role " + t.Role
-	}
-	return "token " + t.Accessor
+	return place{t.Accessor, t.DisplayName, access.Family(c.View, t), follows}
 }
 
 // enter counts a request against the limits until leave is called. Errors: errs.RateLimited, errs.Busy.

@@ -16,7 +16,7 @@ import (
 const (
 	maxScans     = 2               // concurrent readers of the log; more questions wait
 	maxRequests  = 32              // concurrent requests of all callers
-	maxPerFamily = maxRequests / 2 // those of related tokens; see familyOf
+	maxPerFamily = maxRequests / 2 // those of related tokens; see access.Family
 	maxPerCaller = 4               // concurrent searches and counts of one token, and as many followers
 
 	scanTime    = 3 * time.Second // reading time for one page

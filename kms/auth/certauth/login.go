@@ -89,6 +89,14 @@ func (s *Service) verify(a *external.Attempt, name string, presented []*x509.Cer
 	} else {
 		return nil
 	}
+
+	release, err := a.Call.CPU().Acquire()
+	if err != nil {
+		a.Abort(err)
+		return nil
+	}
+	defer release()
+
 	v := s.judge(a.Call, a.Config, roles, presented)
 	if a.Role == nil {
 		a.Role = v.role
@@ -188,6 +196,13 @@ func (s *Service) CheckRenewal(_ context.Context, c *node.Call, m *mounts.Mount,
 		}
 		chain = c.Certificates
 	}
+
+	release, err := c.CPU().Acquire()
+	if err != nil {
+		return err
+	}
+	defer release()
+
 	failed := firstFailure(s.judge(c, config, []*authstate.ExternalRole{role}, chain).results)
 	if failed == nil && role.Closed {
 		failed = &result{rule: "closed"}

@@ -40,6 +40,7 @@ type Attempt struct {
 	checks  []wire.LoginCheck
 	failed  wire.LoginCheck // the first check that failed
 	refusal error           // what the client is told about it
+	aborted error           // see Abort
 }
 
 // maxDetail limits the text of a check, in bytes, since it quotes claims.
@@ -61,6 +62,13 @@ func (a *Attempt) Fail(rule string, told error, detail string, args ...any) {
 		a.failed, a.refusal = check, told
 	}
 }
+
+// Abort notes that the node had no CPU time to check the credential. The request fails with err, which says nothing
+// about the credential.
+func (a *Attempt) Abort(err error) { a.aborted = err }
+
+// Aborted returns the error that was passed to Abort, or nil.
+func (a *Attempt) Aborted() error { return a.aborted }
 
 // Failed reports whether a rule has failed.
 func (a *Attempt) Failed() bool { return a.refusal != nil }
@@ -93,6 +101,9 @@ func QuoteName(name string) string {
 // run calls verify, and adds the rules that all methods share. It returns nil if any has failed.
 func (a *Attempt) run(verify Verify) *Identity {
 	id := verify(a)
+	if a.aborted != nil {
+		return nil
+	}
 	if (id == nil || a.Role == nil) && !a.Failed() {
 		a.Fail("credential", errs.LoginDenied, "the method verified no identity")
 	}

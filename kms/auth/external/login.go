@@ -34,6 +34,9 @@ func (x *Method) Login(ctx context.Context, c *node.Call, rest string, verify Ve
 
 // refuse leaves the first failure for the audit record, and returns what the client is told.
 func (a *Attempt) refuse() error {
+	if a.aborted != nil {
+		return a.aborted // the record names no application, or alarms would learn the client's network
+	}
 	a.noteRefusal(map[string]string{"cause": a.failed.Rule, "detail": a.failed.Detail})
 	return a.refusal
 }
@@ -97,6 +100,9 @@ func (x *Method) Explain(c *node.Call, verify Verify) (out *wire.LoginExplanatio
 		admission.Note("mount", m.Name())
 		a := &Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m), Explain: true}
 		id := a.run(verify)
+		if a.aborted != nil {
+			return a.aborted
+		}
 		out = &wire.LoginExplanation{}
 		if r := a.Role; r != nil {
 			out.Role = r.ShortName()

@@ -170,6 +170,7 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 			a.Fail("code", told, "%v", r.err)
 			return nil
 		}
+		c.MustFinish() // the provider has redeemed the code, so the client could not retry
 		v := s.verifyToken(ctx, a, r.idToken.Reveal())
 		if v == nil {
 			return nil

@@ -54,7 +54,8 @@ func (s *Service) signedUserinfo(ctx context.Context, text string, v *verificati
 	if err != nil {
 		return nil, fmt.Errorf("it is neither JSON nor a signed JWT: %w", err)
 	}
-	signer, err := s.Issuers.Get(v.Config.JWT).Keys.Signer(ctx, token) // these keys have verified the ID token
+	keys := s.Issuers.Get(v.Config.JWT).Keys // these keys have verified the ID token
+	signer, err := keys.Signer(ctx, v.Call.CPU(), token)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -64,12 +65,15 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 	}
 	i, want := s.Issuers.Get(a.Config.JWT), v.config.Issuer
 	if err = i.Err; err == nil {
-		v.signer, err = i.Keys.For(iss).Signer(ctx, token)
+		v.signer, err = i.Keys.For(iss).Signer(ctx, a.Call.CPU(), token)
 	}
 	unavailable := i.Err != nil || errors.Is(err, keysource.ErrUnavailable)
 	switch {
 	case err == nil:
 		a.Pass("signature")
+	case fairshare.Rejected(err):
+		a.Abort(err)
+		return nil
 	case unavailable:
 		a.Fail("keys", external.NoVerdict(invalidToken(unverified+"the issuer's keys could not be fetched")), "%v", err)
 	case errors.Is(err, keysource.ErrAlg):

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	issuers "github.com/signet-kms/signet/kms/jwt"
@@ -131,7 +132,11 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 	cred := issuers.Credential{Token: acc.token}
 	if len(k.Keys) != 0 {
 		if err = server.cluster.err; err == nil {
-			cred.Signer, err = server.cluster.keys.Signer(ctx, acc.token)
+			cred.Signer, err = server.cluster.keys.Signer(ctx, t.Call.CPU(), acc.token)
+		}
+		if fairshare.Rejected(err) {
+			t.Abort(err)
+			return nil
 		}
 		t.check("pem_keys", errs.LoginDenied, err)
 	}
@@ -230,6 +235,8 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 		return nil
 	}
 	switch {
+	case t.Aborted() != nil:
+		return t.Aborted()
 	case errors.As(t.err, &noVerdict{}):
 		return errs.Errorf(errs.Busy, "the Kubernetes API server gave no verdict on the JWT of the login; the token keeps its TTL, so try again shortly")
 	case t.FailedRule() == "expiry":

@@ -13,6 +13,12 @@ import (
 // An RSA key encrypts with OAEP instead, within the limits of CheckOAEP. That needs no private key.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
 func (u *Use) Encrypt(v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	s, err := u.admitCipher(pass.Encrypt, v, "encryption")
 	if err != nil {
 		return nil, err
@@ -23,6 +29,12 @@ func (u *Use) Encrypt(v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, er
 // Decrypt reverses Encrypt, given the same aad. On success the plaintext is non-nil, even if it is
 // empty. Errors: those of Encrypt, and ErrCiphertext if decryption fails.
 func (u *Use) Decrypt(v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	s, err := u.admitCipher(pass.Decrypt, v, "decryption")
 	if err != nil {
 		return nil, err
@@ -34,6 +46,12 @@ func (u *Use) Decrypt(v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, e
 // aad. The two versions must belong to the same key, and may be equal. The plaintext is never
 // exposed. Errors are the same as for Decrypt.
 func (u *Use) Rewrap(from, to *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+	release, err := u.acquireCPU(from)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	if _, err := u.admitCipher(pass.Rewrap, from, "rewrapping"); err != nil {
 		return nil, err
 	}

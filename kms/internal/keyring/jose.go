@@ -50,6 +50,12 @@ func algKty(t keystate.KeyType) string {
 // (section 3.2).
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
 func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
 		return nil, err
@@ -76,6 +82,12 @@ func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]by
 // algorithm. It accepts only the encoding that SignJOSE produces. Verification never decrypts an
 // asymmetric private key, and compares HMACs in constant time. Errors are the same as for SignJOSE.
 func (u *Use) VerifyJOSE(v *keystate.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return false, err
+	}
+	defer release()
+
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
 		return false, err

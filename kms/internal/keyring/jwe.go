@@ -41,6 +41,12 @@ func FitsJWE(t keystate.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg,
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if the algorithm
 // does not match the key type, and ErrJWE for any problem with the token.
 func (u *Use) DecryptJWE(v *keystate.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	s, err := u.admit(pass.Decrypt, v)
 	if err != nil {
 		return nil, err

@@ -17,6 +17,12 @@ import (
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.CheckSign.
 func (u *Use) Sign(v *keystate.KeyVersion, o Options, input []byte) ([]byte, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
 		return nil, err

@@ -18,6 +18,8 @@ type Use struct {
 	action pass.Action
 	id     string
 	closed atomic.Bool
+
+	request Request // see ChargeTo; may be nil
 }
 
 // Open exchanges a single-use pass for a Use, which permits one action on one key. The key's ID has

@@ -15,6 +15,12 @@ import (
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.Check.
 func (u *Use) Verify(v *keystate.KeyVersion, o Options, input, sig []byte) (bool, error) {
+	release, err := u.acquireCPU(v)
+	if err != nil {
+		return false, err
+	}
+	defer release()
+
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
 		return false, err

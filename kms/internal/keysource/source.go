@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 )
 
@@ -171,24 +172,27 @@ func (s *Source) Provider(ctx context.Context) (*Provider, error) {
 // Verify checks a token's signature. It waits for a fetch only if none of its keys verifies the token.
 // Errors: [ErrAlg], [ErrUnknownKey], [ErrSignature], [ErrUnavailable].
 func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
-	_, err := s.Signer(ctx, t)
+	_, err := s.Signer(ctx, nil, t)
 	return err
 }
 
-// Signer is like Verify, and also returns the public key that signed the token, as SPKI DER.
-func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
+// Signer is like Verify, and also returns the public key that signed the token, as SPKI DER. It checks
+// signatures in a slot of the given job, so it can also return the errors of fairshare.Job.Acquire.
+func (s *Source) Signer(ctx context.Context, cpu *fairshare.Job, t *jose.Token) ([]byte, error) {
 	if !Lists(s.algs, t.Header.Alg) {
 		return nil, fmt.Errorf("%w: the token has %s, and the accepted ones are %v", ErrAlg, t.Header.Alg, s.algs)
 	}
 	if len(s.feeds) == 0 {
-		signer, _, err := verify(t, s.pasted)
+		signer, _, err := verify(cpu, t, s.pasted)
 		return signer, err
 	}
 	seen := s.snapshot()
-	signer, named, err := verify(t, s.keysOf(seen))
-	if err == nil {
-		return signer, nil
+	signer, named, err := verify(cpu, t, s.keysOf(seen))
+	if err == nil || fairshare.Rejected(err) {
+		return signer, err
 	}
+	cpu.Release() // a batch must not keep its slot during a fetch
+
 	// Even if the kid is known, the issuer may have replaced its key.
 	fetches := make([]<-chan struct{}, len(s.feeds))
 	for i, f := range s.feeds {
@@ -199,8 +203,9 @@ func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
 		unfinished = cmp.Or(unfinished, f.await(ctx, fetches[i]))
 		failed = cmp.Or(failed, f.Load().Err)
 		if latest := s.snapshot(); !slices.Equal(latest, seen) {
-			if signer, named, err = verify(t, s.keysOf(latest)); err == nil {
-				return signer, nil
+			signer, named, err = verify(cpu, t, s.keysOf(latest))
+			if err == nil || fairshare.Rejected(err) {
+				return signer, err
 			}
 			seen = latest
 		}
@@ -232,7 +237,13 @@ func (s *Source) keysOf(all []*held) (keys []key) {
 
 // verify tries the keys that may be the token's: where both have a kid, it must be the same. named
 // reports whether the token's kid is among them.
-func verify(t *jose.Token, keys []key) (signer []byte, named bool, err error) {
+func verify(cpu *fairshare.Job, t *jose.Token, keys []key) (signer []byte, named bool, err error) {
+	release, err := cpu.Acquire()
+	if err != nil {
+		return nil, false, err
+	}
+	defer release()
+
 	kid, tried := t.Header.KID, false
 	var unfit error
 	for _, k := range keys {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -85,6 +86,11 @@ type Call struct {
 
 	compromised *keystate.KeyVersion // see NoteCompromised
 
+	// CPU time for expensive work; see cpu.go.
+	limiter    *fairshare.Limiter
+	job        *fairshare.Job // nil until the call needs it
+	mustFinish bool
+
 	// The response depends on these. Just before it is sent, Confirm checks that they are still
 	// valid.
 	Profile    *issuerstate.Profile   // the profile used to issue JWTs, or nil
@@ -142,7 +148,7 @@ func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Call{Origin: o, View: v, servingPeriod: serving, deferAudit: true}, nil
+	return &Call{Origin: o, View: v, servingPeriod: serving, deferAudit: true, limiter: n.CPU}, nil
 }
 
 // BeginAsNode starts a call with root rights for the node's own background work. The audit log

@@ -24,7 +24,7 @@
 //	})
 //	return err // after a success, c.View includes the change
 //
-// To use a key, set Operation.Action and Key, and give a.Pass() to the keyring, n.Keys.
+// To use a key, set Operation.Action and Key, and give a.Pass() to [Node.OpenKey].
 //
 // # Helpers for operations
 //
@@ -36,7 +36,9 @@
 //     [Call.NoteItemError], [Node.NeedsLatest].
 //   - Revoke something that is already gone: [Node.AwaitBarrier], [Node.AfterBarrier].
 //   - Send a new secret, a long response or a batch: [Node.ConfirmSecret], [Node.Stream],
-//     [Call.ClientLeft].
+//     [Call.NextItem].
+//   - Wait for CPU time before expensive work: [Call.CPU], [Call.PaceBatch], [Call.ReleaseCPU],
+//     [Call.MustFinish], [Node.AcquireKeygen].
 //   - Audit a sensitive value: [Node.Hash]; the use of a compromised key: [Call.NoteCompromised].
 //   - Make or find a token: [Node.NewBatchToken], [Node.LookupToken].
 //   - List objects with their descriptions: [Node.ListDetails], [Listing].

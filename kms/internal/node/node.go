@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"runtime"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
@@ -10,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/machine"
@@ -30,6 +32,8 @@ type Node struct {
 	Machine  *machine.Machine
 	Replica  *replica.Replica
 	Proposer *replica.Proposer
+	CPU      *fairshare.Limiter // for operations that take milliseconds; see Call.CPU
+	Keygen   *fairshare.Limiter // for operations that take seconds; see AcquireKeygen
 
 	RateLimit  func(*Call, policy.Caller) error // counts a request against the rate limits; set by package quota
 	BeforeSeal func()                           // runs before an operator seals the node; set by package checkpoint
@@ -59,6 +63,7 @@ func Open(cfg config.Config) (*Node, error) {
 	n := &Node{
 		Config: cfg, Log: log, Audit: records, Gate: gate.New(records), Keys: keyring.New(),
 		Store: r.Store(), Machine: r.Machine(), Replica: r, Proposer: replica.NewProposer(r),
+		CPU: fairshare.New(runtime.GOMAXPROCS(0)), Keygen: fairshare.New(keygenSlots()),
 		Due: make(chan struct{}, 1), fatal: make(chan error, 1),
 	}
 	n.Running, n.stop = context.WithCancel(context.Background())

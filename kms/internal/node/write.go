@@ -121,6 +121,7 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 // reflects the write.
 func (c *Call) Committed(done machine.Applied) {
 	c.barrier, c.Replayed, c.View = done.Barrier, done.Replayed, c.View.WithState(done.State)
+	c.MustFinish()
 }
 
 // Everywhere reports whether the call waited until its write was effective on every node (the

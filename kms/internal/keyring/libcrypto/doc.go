@@ -19,7 +19,7 @@ const DisableVariable = "SIGNET_NO_LIBCRYPTO"
 
 // Key is an RSA private key with a copy in libcrypto's memory. It signs and decrypts like the
 // *rsa.PrivateKey that it was opened from, except that Decrypt needs *rsa.OAEPOptions. It is safe for
-// concurrent use.
+// concurrent use. Each operation in progress occupies a thread, so the caller must limit their number.
 type Key interface {
 	crypto.Signer
 	crypto.Decrypter

@@ -49,7 +49,7 @@ func (l *library) open(k *rsa.PrivateKey) Key {
 	if len(k.Primes) != 2 {
 		return nil
 	}
-	evp := newEVPKey(k) // takes microseconds, so it needs no slot
+	evp := newEVPKey(k)
 	if evp == (evpKey{}) {
 		return nil
 	}
@@ -67,11 +67,8 @@ func (k *key) Close() {
 	}
 }
 
-// use calls f with libcrypto's copy of the key, and reports whether there still is one. It waits for
-// a slot before it locks, so that Close does not wait for queued operations.
+// use calls f with libcrypto's copy of the key, and reports whether there still is one.
 func (k *key) use(f func(evpKey)) bool {
-	k.lib.slots <- struct{}{}
-	defer func() { <-k.lib.slots }()
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	if k.evp == (evpKey{}) {

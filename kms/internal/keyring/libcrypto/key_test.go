@@ -16,7 +16,6 @@ import (
 	"math/big"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/c2sp/wycheproof"
@@ -159,38 +158,6 @@ func TestCloseDuringOperations(t *testing.T) {
 	if k.use(func(evpKey) {}) {
 		t.Error("the key is still in libcrypto")
 	}
-}
-
-func TestConcurrentCallsAreBounded(t *testing.T) {
-	t.Parallel()
-	k, digest := opened(t, selfTestKey()), random(32)
-	var inside atomic.Int64
-	var wg sync.WaitGroup
-	for range 32 * cap(k.lib.slots) {
-		wg.Go(func() {
-			k.use(func(evp evpKey) {
-				defer inside.Add(-1)
-				if n := inside.Add(1); n > int64(cap(k.lib.slots)) {
-					t.Errorf("%d calls at once", n)
-				}
-				evp.sign("", -1, digest, make([]byte, 256))
-			})
-		})
-	}
-	wg.Wait()
-}
-
-// The keyring opens and closes keys under a lock that Seal needs, so neither may queue behind the
-// operations of other keys. A failure shows as a hang.
-func TestOpenAndCloseNeedNoSlot(t *testing.T) {
-	t.Parallel()
-	opened(t, selfTestKey()) // loads the library
-	busy := &library{slots: make(chan struct{})}
-	k := busy.open(selfTestKey())
-	if k == nil {
-		t.Fatal("libcrypto does not take the key")
-	}
-	k.Close()
 }
 
 func TestKeyIsRedacted(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"crypto/fips140"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -25,10 +24,7 @@ const (
 // library is the loaded libcrypto.
 type library struct {
 	version string
-	// slots bounds the concurrent operations. The scheduler does not count a goroutine in C against
-	// GOMAXPROCS, so without a bound every waiting request would get a thread of its own.
-	slots chan struct{}
-	keys  atomic.Int64 // keys in libcrypto's memory
+	keys    atomic.Int64 // keys in libcrypto's memory
 }
 
 // loaded returns the process's one library, or the reason why it is not used.
@@ -45,7 +41,7 @@ func load(file string, oldest uint32) (*library, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &library{version: version, slots: make(chan struct{}, runtime.GOMAXPROCS(0))}
+	l := &library{version: version}
 	if err := l.selfTest(); err != nil {
 		return nil, fmt.Errorf("%s failed the self-test: %w", version, err)
 	}
