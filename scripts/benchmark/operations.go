@@ -36,6 +36,7 @@ func allOperations() []operation {
 		{"ES256 sign, one caller", 1, peers, sign("ecdsa-p256")},
 		{"ES256 sign, the SDK's `Signer`, 64 callers", 64, []kind{signet}, signCoalesced},
 		{"ES256 sign, batch of 100", 16, peers, signBatch},
+		{"ES256 sign, batch of 100, libcrypto build", 16, []kind{libcrypto, vault}, signBatch},
 		{"ES256 verify", 16, all, verify},
 		{"Ed25519 sign", 16, all, sign("ed25519")},
 		{"AES-256-GCM encrypt", 16, all, post("transit/encrypt/aes256-gcm96", withMessage("plaintext"), `"ciphertext":"vault:v1:`)},

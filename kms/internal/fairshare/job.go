@@ -73,9 +73,12 @@ func (j *Job) Continue() error {
 	return nil
 }
 
+// Running reports whether the job holds a slot.
+func (j *Job) Running() bool { return j != nil && j.slot != nil }
+
 // Release gives up the job's slot, if it holds one.
 func (j *Job) Release() {
-	if j == nil || j.slot == nil {
+	if !j.Running() {
 		return
 	}
 	j.Limiter.release(j.slot, j.Caller)

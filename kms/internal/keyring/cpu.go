@@ -9,6 +9,7 @@ import (
 // Request is the request that uses a key. Only expensive operations ask for its job, so cheap ones don't pay for it.
 type Request interface {
 	CPU() *fairshare.Job
+	HoldsCPU() bool
 }
 
 // ChargeTo makes expensive operations wait for the request's turn at the CPU. They can then fail with the errors of

@@ -75,7 +75,7 @@ func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]by
 	if err != nil {
 		return nil, err
 	}
-	return x.sign(o, digest)
+	return u.sign(x, o, digest)
 }
 
 // VerifyJOSE reports whether sig is a valid signature of the input for the given key version and

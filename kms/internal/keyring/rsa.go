@@ -21,11 +21,14 @@ func (x *secret) rsaKey() rsaKey {
 	return x.rsa
 }
 
-// openNative copies an RSA key into libcrypto, if that is in use. The garbage collector does not free
+// openNative copies an RSA or P-256 key into libcrypto, if that is in use. The garbage collector does not free
 // the copy, so only a cache entry may own one.
 func (x *secret) openNative() {
 	if x.rsa != nil {
 		x.native = libcrypto.Open(x.rsa)
+	}
+	if x.ec != nil {
+		x.nativeEC = libcrypto.OpenEC(x.ec)
 	}
 }
 
@@ -34,5 +37,8 @@ func (x *secret) openNative() {
 func (x *secret) closeNative() {
 	if x != nil && x.native != nil {
 		x.native.Close()
+	}
+	if x != nil && x.nativeEC != nil {
+		x.nativeEC.Close()
 	}
 }

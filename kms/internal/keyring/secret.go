@@ -29,7 +29,8 @@ type secret struct {
 	ed   *[ed25519.PrivateKeySize]byte
 	aead tink.AEAD // cipher of a symmetric key; its output is nonce || ciphertext || tag
 
-	native libcrypto.Key // copy of rsa in libcrypto; nil unless that is in use and the secret was cached
+	native   libcrypto.Key   // copy of rsa in libcrypto; nil unless that is in use and the secret was cached
+	nativeEC libcrypto.ECKey // the same for ec, if it is a P-256 key
 
 	mldsa       mldsaSigner
 	mldsaPublic *mldsakey.PublicKey // set together with mldsa

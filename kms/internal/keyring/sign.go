@@ -38,7 +38,22 @@ func (u *Use) Sign(v *keystate.KeyVersion, o Options, input []byte) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	return x.sign(o, digest)
+	return u.sign(x, o, digest)
+}
+
+// sign signs digest with x. A P-256 key uses libcrypto only while the request holds a CPU slot, as a batch does,
+// because nothing else limits the number of threads in C.
+func (u *Use) sign(x *secret, o Options, digest []byte) ([]byte, error) {
+	native := x.nativeEC != nil && u.request != nil && u.request.HoldsCPU()
+	if !native {
+		return x.sign(o, digest)
+	}
+
+	der, err := x.nativeEC.SignASN1(digest)
+	if err != nil || !o.JWS {
+		return der, err
+	}
+	return rawFromDER(der, scalarSize(x.ec.Curve))
 }
 
 // sign signs digest. Errors from the signature libraries never contain key material.

@@ -39,6 +39,9 @@ func (c *Call) CPU() *fairshare.Job {
 	return c.job
 }
 
+// HoldsCPU reports whether the call holds a CPU slot.
+func (c *Call) HoldsCPU() bool { return c.job.Running() }
+
 // ReleaseCPU gives up the call's CPU slot, if it holds one. Code that can run in a batch must call it before it waits
 // for a disk, the network, or the clock. The batch's next item acquires a slot again.
 func (c *Call) ReleaseCPU() { c.job.Release() }

@@ -2,10 +2,16 @@
 
 package libcrypto
 
-import "crypto/rsa"
+import (
+	"crypto/ecdsa"
+	"crypto/rsa"
+)
 
 // Version returns "" and no error, because this build never loads the library.
 func Version() (string, error) { return "", nil }
 
 // Open returns nil, because this build never loads the library.
 func Open(*rsa.PrivateKey) Key { return nil }
+
+// OpenEC returns nil, because this build never loads the library.
+func OpenEC(*ecdsa.PrivateKey) ECKey { return nil }

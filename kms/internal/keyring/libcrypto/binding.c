@@ -110,13 +110,9 @@ int signet_load(const char *file, unsigned long oldest, char *text, size_t text_
 	return 1;
 }
 
-void *signet_key_new(unsigned char *parts, size_t size) {
-	static const char *const names[SIGNET_KEY_PARTS] = {
-		"n", "e", "d", "rsa-factor1", "rsa-factor2", "rsa-exponent1", "rsa-exponent2", "rsa-coefficient1",
-	};
-	param params[SIGNET_KEY_PARTS + 1] = {0};
-	for (int i = 0; i < SIGNET_KEY_PARTS; i++) params[i] = (param){names[i], PARAM_UNSIGNED, parts + i * size, size, SIZE_MAX};
-	void *key = NULL, *ctx = lib.EVP_PKEY_CTX_new_from_name(lib.context, "RSA", NULL);
+// import_key returns an EVP_PKEY of the given type, or NULL.
+static void *import_key(const char *type, param *params) {
+	void *key = NULL, *ctx = lib.EVP_PKEY_CTX_new_from_name(lib.context, type, NULL);
 	if (ctx == NULL || lib.EVP_PKEY_fromdata_init(ctx) <= 0 || lib.EVP_PKEY_fromdata(ctx, &key, SELECT_KEYPAIR, params) <= 0) {
 		lib.EVP_PKEY_free(key);
 		key = NULL;
@@ -124,6 +120,15 @@ void *signet_key_new(unsigned char *parts, size_t size) {
 	lib.EVP_PKEY_CTX_free(ctx);
 	clean_thread();
 	return key;
+}
+
+void *signet_key_new(unsigned char *parts, size_t size) {
+	static const char *const names[SIGNET_KEY_PARTS] = {
+		"n", "e", "d", "rsa-factor1", "rsa-factor2", "rsa-exponent1", "rsa-exponent2", "rsa-coefficient1",
+	};
+	param params[SIGNET_KEY_PARTS + 1] = {0};
+	for (int i = 0; i < SIGNET_KEY_PARTS; i++) params[i] = (param){names[i], PARAM_UNSIGNED, parts + i * size, size, SIZE_MAX};
+	return import_key("RSA", params);
 }
 
 void signet_key_free(void *key) { lib.EVP_PKEY_free(key); }
@@ -153,4 +158,27 @@ long signet_sign(void *key, const char *hash, int salt, const unsigned char *in,
 long signet_decrypt(void *key, const char *hash, const unsigned char *in, size_t in_size, unsigned char *out, size_t out_size) {
 	param params[4] = {text_param("pad-mode", "oaep"), text_param("digest", hash), text_param("mgf1-digest", hash)};
 	return operate(key, lib.EVP_PKEY_decrypt_init_ex, lib.EVP_PKEY_decrypt, params, in, in_size, out, out_size);
+}
+
+void *signet_p256_new(unsigned char *scalar, size_t size) {
+	param params[3] = {text_param("group", "P-256"), {"priv", PARAM_UNSIGNED, scalar, size, SIZE_MAX}};
+	void *key = import_key("EC", params);
+	if (key == NULL) return NULL;
+
+	void *ctx = lib.EVP_PKEY_CTX_new_from_pkey(lib.context, key, NULL);
+	lib.EVP_PKEY_free(key); // the context has its own reference
+	if (ctx != NULL && lib.EVP_PKEY_sign_init_ex(ctx, NULL) <= 0) {
+		lib.EVP_PKEY_CTX_free(ctx);
+		ctx = NULL;
+	}
+	clean_thread();
+	return ctx;
+}
+
+void signet_p256_free(void *ctx) { lib.EVP_PKEY_CTX_free(ctx); }
+
+long signet_p256_sign(void *ctx, const unsigned char *in, size_t in_size, unsigned char *out, size_t out_size) {
+	int ok = lib.EVP_PKEY_sign(ctx, out, &out_size, in, in_size) > 0;
+	clean_thread();
+	return ok ? (long)out_size : -1;
 }

@@ -10,6 +10,7 @@ package libcrypto
 import "C"
 
 import (
+	"crypto/ecdsa"
 	"crypto/rsa"
 	"encoding/binary"
 	"errors"
@@ -42,10 +43,7 @@ func newEVPKey(k *rsa.PrivateKey) evpKey {
 		if n == nil || n.BitLen() > 8*size {
 			return evpKey{}
 		}
-		part := n.FillBytes(parts[i*size : (i+1)*size])
-		if binary.NativeEndian.Uint16([]byte{1, 0}) == 1 {
-			slices.Reverse(part)
-		}
+		toNativeOrder(n.FillBytes(parts[i*size : (i+1)*size]))
 	}
 	return evpKey{C.signet_key_new(cBytes(parts), C.size_t(size))}
 }
@@ -60,6 +58,36 @@ func (k evpKey) sign(hash string, salt int, digest, out []byte) int {
 // decrypt writes the plaintext to out, and returns its length or -1.
 func (k evpKey) decrypt(hash string, ciphertext, out []byte) int {
 	return int(C.signet_decrypt(k.p, cString(hash), cBytes(ciphertext), C.size_t(len(ciphertext)), cBytes(out), C.size_t(len(out))))
+}
+
+// p256Context is a copy of a P-256 key in libcrypto's memory, for one signature at a time.
+type p256Context struct{ p unsafe.Pointer }
+
+// newP256Context returns the zero value on failure.
+func newP256Context(k *ecdsa.PrivateKey) p256Context {
+	scalar, err := k.Bytes()
+	if err != nil {
+		return p256Context{}
+	}
+	scalar = slices.Clone(scalar) // Bytes returns the memory that crypto/ecdsa signs with
+	defer clear(scalar)
+
+	toNativeOrder(scalar)
+	return p256Context{C.signet_p256_new(cBytes(scalar), C.size_t(len(scalar)))}
+}
+
+func (c p256Context) free() { C.signet_p256_free(c.p) }
+
+// sign writes a DER signature to out, and returns its length or -1.
+func (c p256Context) sign(digest, out []byte) int {
+	return int(C.signet_p256_sign(c.p, cBytes(digest), C.size_t(len(digest)), cBytes(out), C.size_t(len(out))))
+}
+
+// toNativeOrder converts a big-endian number to the machine's byte order, in place.
+func toNativeOrder(number []byte) {
+	if binary.NativeEndian.Uint16([]byte{1, 0}) == 1 {
+		slices.Reverse(number)
+	}
 }
 
 // cBytes and cString return Go memory, which C may use only during a call.

@@ -23,3 +23,13 @@ long signet_sign(void *key, const char *hash, int salt, const unsigned char *in,
 
 // signet_decrypt decrypts OAEP with an empty label. It returns the length of the result, or -1.
 long signet_decrypt(void *key, const char *hash, const unsigned char *in, size_t in_size, unsigned char *out, size_t out_size);
+
+// signet_p256_new returns an EVP_PKEY_CTX that is ready to sign and owns a copy of the key, or NULL.
+// The private scalar is in the machine's byte order.
+void *signet_p256_new(unsigned char *scalar, size_t size);
+
+void signet_p256_free(void *ctx);
+
+// signet_p256_sign signs a digest, and returns the length of the DER signature or -1. Only one thread
+// may use a context at a time.
+long signet_p256_sign(void *ctx, const unsigned char *in, size_t in_size, unsigned char *out, size_t out_size);

@@ -1,5 +1,5 @@
-// Package libcrypto lets the system's OpenSSL 3 perform RSA private operations. It has an effect only
-// in a Linux build with cgo and the tag libcrypto, which loads libcrypto.so.3 on first use. Building
+// Package libcrypto lets the system's OpenSSL 3 perform RSA private operations and P-256 signatures. It has an
+// effect only in a Linux build with cgo and the tag libcrypto, which loads libcrypto.so.3 on first use. Building
 // needs no OpenSSL headers.
 //
 // It never generates, validates, verifies with or returns a key, and never reads OpenSSL's
@@ -27,5 +27,12 @@ type Key interface {
 	Size() int
 	// Close waits for the calls that are inside libcrypto, and wipes the copy. Later operations use
 	// crypto/rsa. Close may be called more than once.
+	Close()
+}
+
+// ECKey is an ECDSA private key that signs in libcrypto. Its rules for concurrency and Close are those of [Key].
+type ECKey interface {
+	// SignASN1 is like ecdsa.SignASN1.
+	SignASN1(digest []byte) ([]byte, error)
 	Close()
 }

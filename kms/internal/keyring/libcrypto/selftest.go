@@ -5,6 +5,8 @@ package libcrypto
 import (
 	"bytes"
 	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
 	_ "crypto/sha1" // the hashes that crypto.Hash.New must know
@@ -34,7 +36,7 @@ func (l *library) selfTest() error {
 			errs = append(errs, checkDecryption(k, h))
 		}
 	}
-	for _, err := range append(errs, l.checkFault(std)) {
+	for _, err := range append(errs, l.checkFault(std), l.checkP256()) {
 		if err != nil {
 			return err
 		}
@@ -104,6 +106,30 @@ func (l *library) checkFault(std *rsa.PrivateKey) error {
 	digest := []byte("self-test")
 	if sig, err := k.Sign(nil, digest, crypto.Hash(0)); err == nil && rsa.VerifyPKCS1v15(&std.PublicKey, 0, digest, sig) != nil {
 		return errors.New("it does not check CRT results")
+	}
+	return nil
+}
+
+// checkP256 signs one digest twice with the same context. Equal signatures would mean that the context keeps its nonce.
+func (l *library) checkP256() error {
+	std, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return err
+	}
+	k := l.openP256(std)
+	defer k.Close()
+
+	digest := crypto.SHA256.New().Sum(nil)
+	var previous []byte
+	for range 2 {
+		sig, err := k.SignASN1(digest)
+		if err != nil || !ecdsa.VerifyASN1(&std.PublicKey, digest, sig) {
+			return errors.New("no valid P-256 signature")
+		}
+		if bytes.Equal(sig, previous) {
+			return errors.New("its P-256 signatures are not randomized")
+		}
+		previous = sig
 	}
 	return nil
 }
