@@ -39,6 +39,7 @@ func TestQuickRun(t *testing.T) {
 		"There was no `vault` in `PATH`",
 		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
 		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
+		`\| Signet( \| [^|]+){4} \| \d+ of \d`,
 		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,
 		`\| 80 ms \| longest time without a signature \| [^|]+ \| \d`,
 	}

@@ -31,6 +31,7 @@ type bench struct {
 	Verifiers  []verifierRow
 	Agent      *agentRow
 	Growth     []growthRow
+	Neighbor   []neighborRow
 	Failover   []failoverRow
 
 	dir          string
@@ -46,6 +47,7 @@ type scale struct {
 	Turn                        time.Duration // the load on one server in one round
 	Rejoin                      time.Duration // the time that a cluster rests before a kill
 	Rest                        time.Duration // the length of one measurement of an idle node
+	Flood                       time.Duration // the length of the noisy neighbor's load
 }
 
 func main() {
@@ -69,9 +71,11 @@ func main() {
 
 	b.scale = scale{Rounds: 8, Turn: 250 * time.Millisecond, Rest: 4 * time.Second, Kills: 5, Keys: 50_000, Tokens: 1_000_000}
 	b.AgentSignatures = 100_000
+	b.Flood = 20 * time.Second
 	b.Rejoin = 7 * time.Second // Vault triples its election timeouts for up to 6 s after an unseal
 	if b.Quick {
 		b.scale = scale{Rounds: 2, Turn: 100 * time.Millisecond, Rest: time.Second, Kills: 1, Keys: 500, Tokens: 5000, AgentSignatures: 1000}
+		b.Flood = time.Second
 	}
 	err := b.findBinaries(*signetBinary, *libcryptoBinary)
 	if err == nil {
@@ -128,7 +132,10 @@ func (b *bench) run(only string) error {
 	for _, part := range []struct {
 		name    string
 		measure func(context.Context) error
-	}{{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"growth", b.growth}, {"failover", b.failover}} {
+	}{
+		{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"growth", b.growth},
+		{"neighbor", b.neighbor}, {"failover", b.failover},
+	} {
 		if only != "" && only != part.name {
 			continue
 		}
