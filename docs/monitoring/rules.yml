@@ -172,6 +172,13 @@ groups:
         annotations:
           summary: "{{ $labels.node_id }} is stalled: {{ $labels.cause }}"
           runbook: docs/troubleshooting.md#a-node-is-stalled
+      - alert: SignetCPUOverloaded
+        expr: signet_cpu_waiting_requests > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Requests to {{ $labels.instance }} keep waiting for CPU time"
+          runbook: docs/limits.md#cpu-time
       - alert: SignetRaftLag
         expr: signet_raft_lag_entries > 1000
         for: 5m

@@ -216,3 +216,13 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="SignetNodeStalled",node_id="n2",cause="raft_log"}', value: 1}
+  - name: a lasting wait for CPU time fires an alert, and a burst doesn't
+    interval: 1m
+    input_series:
+      - {series: 'signet_cpu_waiting_requests{job="signet",instance="a"}', values: 200x12}
+      - {series: 'signet_cpu_waiting_requests{job="signet",instance="b"}', values: 0x8 200x3}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="SignetCPUOverloaded",instance="a"}', value: 1}

@@ -51,6 +51,8 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 		}
 	}
 	private = []prometheus.Collector{
+		gauge("signet_cpu_waiting_requests", "Requests that are waiting for CPU time for an expensive operation.",
+			func() float64 { return float64(s.node.CPU.Waiting() + s.node.Keygen.Waiting()) }),
 		gauge("signet_keys", "Keys.", count(func(k, _, _, _ int) int { return k })),
 		gauge("signet_key_versions", "Versions of all keys.", count(func(_, v, _, _ int) int { return v })),
 		gauge("signet_tokens", "Tokens, including expired ones that await removal.", count(func(_, _, t, _ int) int { return t })),
