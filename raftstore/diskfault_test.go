@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // freezeLog blocks all use of a store's log file until thaw is called.
@@ -33,7 +35,7 @@ func skipToStall(t *testing.T, s *Store) {
 
 func TestStalledLeaderGivesWay(t *testing.T) {
 	t.Parallel()
-	skipIfShort(t, "waits for several checks of the log")
+	testtier.SkipIfQuick(t, "waits for several checks of the log")
 	c := newMesh(t, 3)
 	for _, s := range c.stores {
 		s.leases.Serve(func() uint64 { return 0 }, nil)

@@ -13,13 +13,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/scripts/testtier"
 )
 
 // waitsForSeconds marks a test that waits for one of the server's timeouts.
 func waitsForSeconds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for the server to give up on a blocked call")
-	}
+	testtier.SkipIfQuick(t, "waits for the server to give up on a blocked call")
 	t.Parallel()
 }
 
