@@ -101,7 +101,7 @@ func (s *Store) surveyVoters(ctx context.Context) []voterReport {
 func (s *Store) surveyVoter(ctx context.Context, id string) voterReport {
 	var disk diskReport
 	err := s.leases.callPeer(ctx, id, opDisk, nil, &disk)
-	if _, rejected := errors.AsType[*PeerError](err); rejected {
+	if rejection, ok := errors.AsType[*PeerError](err); ok && rejection.Code == "unsupported" {
 		disk.Writable = true // an older release can't test its disk, which most likely works
 	}
 

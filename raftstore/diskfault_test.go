@@ -62,6 +62,24 @@ func TestStalledLeaderGivesWay(t *testing.T) {
 	c.waitApplied("before")
 }
 
+func TestStalledLeaderGivesWayAfterAFailedElection(t *testing.T) {
+	t.Parallel()
+	testtier.SkipIfQuick(t, "waits for an election timeout")
+	c := newMesh(t, 3)
+	old := c.stores[0]
+	propose(t, old, "before")
+	c.waitApplied("before")
+
+	// The others are sealed, so the leader asks neither of them to take over. It only learns of a later term, as it
+	// would if its successor's request for a vote had been lost.
+	freezeLog(t, old)
+	old.Enqueue([]byte("stuck"))
+	skipToStall(t, old)
+	old.leader.deposed.Store(old.Term())
+
+	waitFor(t, "another voter leads", func() bool { return slices.ContainsFunc(c.stores[1:], (*Store).Leading) })
+}
+
 func TestStalledLogRejectsWorkUntilTheDiskResponds(t *testing.T) {
 	t.Parallel()
 	s := openLeader(t, t.TempDir(), newRecorder())

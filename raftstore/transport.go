@@ -219,6 +219,12 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if r == nil {
 		return errTermOver
 	}
+
+	// The heartbeats of a stalled leader that was deposed would keep the other voters from electing a successor.
+	if t.store.leader.deposed.Load() == args.Term {
+		return errTermOver
+	}
+
 	full := t.resize(r, id, args)
 	if r.CurrentTerm() != args.Term {
 		return errTermOver
