@@ -25,6 +25,8 @@ type file struct {
 	archive *archiver
 	events  events
 
+	copying func() // tells the watchdog that a long copy is advancing; nil while the log is being opened
+
 	swap sync.Mutex // held while f.log and f.fd are replaced, and during flush
 	log  *os.File   // the active segment, opened with O_APPEND
 	fd   int        // file descriptor of f.log

@@ -76,6 +76,7 @@ func Open(o Options) (*Log, error) {
 		l.logger.Warn("cut a torn last line off the audit log; it was never acknowledged", "path", f.path, "bytes", torn)
 	}
 	l.measure()
+	f.copying = j.noteProgress
 	l.closed = make(chan struct{})
 	go l.runWatchdog()
 	go l.runHousekeeper()

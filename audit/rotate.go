@@ -155,7 +155,7 @@ func (f *file) preserve(h *header, end mark, group []byte) error {
 	// Fall back to copying. A file that logrotate has renamed must not be hard-linked: logrotate
 	// refuses to compress a file with two links, and may shred its contents.
 	err := f.dir.write(closingName, func(w *os.File) error {
-		n, err := io.Copy(w, io.NewSectionReader(f.log, 0, end.size+1))
+		n, err := copyInSteps(w, io.NewSectionReader(f.log, 0, end.size+1), f.copying)
 		if err == nil && n != end.size {
 			return errSize
 		}

@@ -1,6 +1,11 @@
 package audit
 
-import "time"
+import (
+	"errors"
+	"io"
+	"os"
+	"time"
+)
 
 // stallTicks is the number of ticks after which one use of the file counts as stalled, which takes four to five
 // seconds. An append waits for at most two writes, so it returns within the ten seconds that a request may take.
@@ -73,4 +78,39 @@ func (j *journal) checkAwaited() error {
 		return ErrStalled
 	}
 	return nil
+}
+
+// noteProgress restarts the watchdog's count, unless it has already given up.
+func (j *journal) noteProgress() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	if !j.stalled() {
+		j.busyTicks = 0
+	}
+}
+
+// copyStep is how many bytes copyInSteps writes between two syncs.
+const copyStep = 8 << 20
+
+// copyInSteps is like io.Copy, but syncs and calls progress after each step. On a healthy disk, copying a whole segment
+// can take longer than the watchdog waits. The function progress may be nil.
+func copyInSteps(to *os.File, from io.Reader, progress func()) (copied int64, err error) {
+	for {
+		n, err := io.CopyN(to, from, copyStep)
+		copied += n
+		if errors.Is(err, io.EOF) {
+			return copied, nil
+		}
+		if err != nil {
+			return copied, err
+		}
+
+		if err := to.Sync(); err != nil {
+			return copied, err
+		}
+		if progress != nil {
+			progress()
+		}
+	}
 }

@@ -1,7 +1,10 @@
 package audit
 
 import (
+	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 )
@@ -66,6 +69,34 @@ func TestSlowWritesDoNotAddUpToAStall(t *testing.T) {
 			}
 		}
 		unhang(j)
+	}
+}
+
+func TestLongCopyIsNotAStall(t *testing.T) {
+	t.Parallel()
+	j := &journal{file: &file{}}
+	hang(j)
+	to, err := os.Create(filepath.Join(t.TempDir(), "copy"))
+	must(t, err)
+
+	const size = 2*copyStep + 1
+	steps := 0
+	copied, err := copyInSteps(to, bytes.NewReader(make([]byte, size)), func() {
+		steps++
+		for range stallTicks - 1 {
+			if j.checkProgress() {
+				t.Fatalf("step %d counts as stalled", steps)
+			}
+		}
+		j.noteProgress()
+	})
+	must(t, err, to.Close())
+
+	if copied != size {
+		t.Errorf("copied %d bytes, want %d", copied, size)
+	}
+	if steps != 2 {
+		t.Errorf("reported progress %d times, want 2", steps)
 	}
 }
 
