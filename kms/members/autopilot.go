@@ -29,8 +29,13 @@ type memberHealth struct {
 	lastResponse time.Time // when the member last responded; if it never did, when it was first polled
 }
 
-// shownHealthy returns the member's health in reports.
-func (h memberHealth) shownHealthy() bool { return h.Healthy && h.Problem == "" }
+// shownHealthy returns the member's health in reports. A member that still votes and handles requests stays healthy
+// despite a stall, such as a blocked server log, so that the failure tolerance is true.
+func (h memberHealth) shownHealthy() bool {
+	st := h.Status
+	worksDespiteStall := st != nil && len(st.Stalls) > 0 && st.Healthy && st.LeaseError == ""
+	return h.Healthy && (h.Problem == "" || worksDespiteStall)
+}
 
 // evaluateHealth derives each member's health from the latest poll (seen), the previous result
 // (before) and the leader's own status. It does not read the clock.

@@ -102,16 +102,23 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 // ProblemOf explains why a member is stalled, does not respond, or gets no lease, or returns "". Pass the member's
 // status, which is nil if it did not just respond. The text is for authenticated operators.
 func (r *Replica) ProblemOf(id string, status *MemberStatus) string {
-	if status != nil && len(status.Stalls) > 0 {
-		return status.Stalls.Message()
+	if status != nil {
+		return status.problem()
 	}
-	if status != nil && status.LeaseError != "" {
-		return "it has no lease: " + status.LeaseError
-	}
-	if u := r.store.LastFailure(id); status == nil && u != nil {
+	if u := r.store.LastFailure(id); u != nil {
 		return fmt.Sprintf("node %s cannot reach %s", r.store.Identity().NodeID, u.Detail())
 	}
 	return ""
+}
+
+func (m *MemberStatus) problem() string {
+	switch {
+	case m.LeaseError == "":
+		return m.Stalls.Message()
+	case len(m.Stalls) == 0:
+		return "it has no lease: " + m.LeaseError
+	}
+	return m.Stalls.Message() + "; it has no lease: " + m.LeaseError
 }
 
 // sinceContact computes MemberStatus.LastContact.
