@@ -57,11 +57,11 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 	case expiredEverywhere(r.c, t.claims.Expires.Unix()+1):
 		f.out.Expired = true
 		return nil
-	case r.keyWait == nil:
+	case r.ctx == nil:
 	case t.foreign.Closed:
 		return checkOpen(t.foreign.Foreign)
 	default:
-		if t, _, err = r.s.signedAbroad(r.keyWait, r.c, t.foreign, text); err != nil {
+		if t, _, err = r.s.signedAbroad(r.ctx, r.keyWait, r.c, t.foreign, text); err != nil {
 			return err
 		} else if t.claims == nil {
 			return refuse("none of its present keys has signed it; if it is one all the same, revoke it by 'jti' or 'sub'")

@@ -83,7 +83,7 @@ func onlyForeign(base *errs.Error, name string) error {
 // signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if none of
 // its own verifies the token. Errors: errs.IssuerUnavailable, errs.Busy, errs.ClientLeft.
 func (s *Service) signedAbroad(
-	ctx context.Context, c *node.Call, f *foreignView, text string,
+	ctx context.Context, keyWait *keysource.Budget, c *node.Call, f *foreignView, text string,
 ) (t checkedToken, _ jose.Reason, err error) {
 	t = checkedToken{jwt: text, foreign: f}
 	if t.token, err = jose.Parse(text); err != nil {
@@ -91,7 +91,7 @@ func (s *Service) signedAbroad(
 	}
 	keys := s.ForeignKeys.Get(f.Foreign)
 	if err = keys.Err; err == nil {
-		t.foreignKey, err = keys.Keys.Signer(ctx, c.CPU(), t.token)
+		t.foreignKey, err = keys.Keys.SignerWithin(ctx, keyWait, c.CPU(), t.token)
 	}
 	switch {
 	case fairshare.Rejected(err):
@@ -128,13 +128,12 @@ func parseForeignClaims(payload []byte) (*jose.Claims, error) {
 // signedForeign checks the signature of a foreign token. Of the issuer's values of iss and aud, it then
 // requires one that the token has, or else the first, on which the token fails.
 func (w *verifier) signedForeign(text string) (checkedToken, jose.Reason, error) {
-	t, reason, err := w.s.signedAbroad(w.keyWait, w.c, w.issuer.foreign, text)
+	t, reason, err := w.s.signedAbroad(context.Background(), w.keyWait, w.c, w.issuer.foreign, text)
 	if t.claims == nil {
 		return t, reason, err
 	}
 	t.foreignKeyBad = w.c.View.KeyCompromised(t.foreignKey)
 	rules := &t.foreign.Rules
-	w.required.Now = nowSeconds(w.c) // the keys may have taken seconds
 	w.required.Issuer = rules.URLs[max(0, slices.Index(rules.URLs, t.claims.Issuer))]
 	if rules.AudienceClaim != "" {
 		t.claims.Audience = nil

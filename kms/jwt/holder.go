@@ -20,7 +20,16 @@ func (w *verifier) checkProof(t *checkedToken) (jose.Reason, error) {
 		t.proofError = err
 		return jose.ReasonBadProof, nil
 	}
+	if err == nil && w.proof != nil {
+		return w.recheckValidity(t), nil
+	}
 	return jose.ReasonNone, err
+}
+
+// recheckValidity rejects a token that expired while its proof was waiting for CPU time.
+func (w *verifier) recheckValidity(t *checkedToken) jose.Reason {
+	w.required.Now = nowSeconds(w.c)
+	return t.claims.CheckValidity(&w.required)
 }
 
 // tokenType returns the token_type of a token with a valid signature (RFC 9449, section 6.2).

@@ -56,7 +56,7 @@ func (p *Proof) Check(c *node.Call) (thumbprint string, err error) {
 
 // UseProof makes this node refuse a checked proof from now on. Call it only for a request with valid
 // credentials. Errors: errs.InvalidDPoPProof, errs.Busy.
-func (s *Service) UseProof(p *Proof) error {
+func (s *Service) UseProof(c *node.Call, p *Proof) error {
 	if p.used {
 		return nil
 	}
@@ -67,6 +67,7 @@ func (s *Service) UseProof(p *Proof) error {
 		return errs.Rephrase(errs.InvalidDPoPProof, err.Error())
 	}
 	p.used = true
+	c.KeepWaiting() // Check has waited with a time limit, which bounds the queue
 	return nil
 }
 
@@ -77,7 +78,7 @@ func (s *Service) checkHolder(c *node.Call, thumbprint string, p *Proof) error {
 	if err := matchHolder(c, thumbprint, p); err != nil || p == nil {
 		return err
 	}
-	return s.UseProof(p)
+	return s.UseProof(c, p)
 }
 
 // matchHolder is checkHolder without the use of the proof.

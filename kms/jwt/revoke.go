@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -96,7 +97,9 @@ type revoker struct {
 	found  []revokeItem
 	named  []string // client ids in the request
 
-	keyWait context.Context // limits the wait for a foreign issuer's keys; nil if signatures are not checked
+	// These limit the wait for a foreign issuer's keys.
+	ctx     context.Context   // nil if signatures are not checked
+	keyWait *keysource.Budget // nil unless the request is a batch
 }
 
 // revokeItem holds what one RevokeRequest produces: the entry to store, the result and the audit
@@ -115,10 +118,10 @@ func (r *revoker) command(ctx context.Context, a *gate.Admission, issuer string)
 	if err := checkBatch(len(r.items), r.batch); err != nil {
 		return nil, err
 	}
-	if r.keyWait = ctx; r.batch {
-		var cancel context.CancelFunc
-		r.keyWait, cancel = context.WithTimeout(ctx, batchKeyWait)
-		defer cancel()
+	r.ctx = ctx
+	if r.batch {
+		r.ctx = context.WithoutCancel(ctx) // waiting for CPU time can use up the request's deadline
+		r.keyWait = keysource.NewBudget(batchKeyWait)
 	}
 	var u *keyring.Use
 	if r.c.View.Foreign(issuer) == nil {

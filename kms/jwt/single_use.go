@@ -52,6 +52,8 @@ func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose
 		reason, err = jose.ReasonExpired, nil // the token expired after this request checked it
 	case err == nil && done.Result != true:
 		err = errs.Errorf(errs.OutcomeUnknown, "the token is used up, but it is unknown whether this was its first use")
+	case err == nil:
+		c.NoteSpentJWT()
 	}
 	err = translate.Error(err)
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)

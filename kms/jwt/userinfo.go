@@ -113,9 +113,12 @@ func (w *verifier) userInfo(a *gate.Admission, t *checkedToken, p *Proof) (UserI
 		p.URL = w.issuer.EndpointURL("userinfo")
 	}
 	err := matchHolder(w.c, boundKey(t.claims), p)
+	if p != nil {
+		t.reason = cmp.Or(t.reason, w.recheckValidity(t))
+	}
 	if err == nil && t.reason == jose.ReasonNone {
 		if err = w.s.LimitUser(w.c, w.issuer, t.claims.Subject, t.claims.ClientID); err == nil && p != nil {
-			err = w.s.UseProof(p)
+			err = w.s.UseProof(w.c, p)
 		}
 	}
 	switch {

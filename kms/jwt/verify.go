@@ -1,7 +1,6 @@
 package jwt
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -104,8 +104,8 @@ type verifier struct {
 	allowBound bool   // if true, the caller checks the holder of a bound token
 	proof      *Proof // the end user's proof; nil unless the token came with the scheme DPoP
 
-	audience string          // the request's; required.Audience follows each foreign token
-	keyWait  context.Context // limits the wait for a foreign issuer's keys
+	audience string            // the request's; required.Audience follows each foreign token
+	keyWait  *keysource.Budget // limits a batch's wait for a foreign issuer's keys
 
 	profile string        // name of the required profile
 	active  []activeToken // tokens found active, to be checked again before the response is sent
@@ -116,7 +116,7 @@ type verifier struct {
 func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
-	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound, audience: d.Audience, keyWait: context.Background()}
+	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound, audience: d.Audience}
 	if d.MaxAge%time.Second != 0 || d.MaxAge < 0 {
 		return nil, errs.InField("max_age", errs.Errorf(errs.BadRequest,
 			"max_age must be a non-negative number of whole seconds, not %s", d.MaxAge))
@@ -152,6 +152,7 @@ func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyAn
 // verified and before a single-use token is marked as used.
 func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason) (checkedToken, error) {
 	t, reason, err := w.signed(text)
+	w.required.Now = nowSeconds(w.c) // waiting for CPU time or for keys may have taken seconds
 	t.verified = err == nil && reason == jose.ReasonNone
 	if err == nil && reason == jose.ReasonNone && more != nil {
 		reason = more(&t)
@@ -295,9 +296,7 @@ func ofOneItem(err error) bool {
 func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) error {
 	a.Record.Items = len(tokens)
 	audited, bad := make([]audit.ItemHash, len(tokens)), 0
-	var cancel context.CancelFunc
-	w.keyWait, cancel = context.WithTimeout(w.keyWait, batchKeyWait)
-	defer cancel()
+	w.keyWait = keysource.NewBudget(batchKeyWait)
 	defer w.c.ReleaseCPU()
 	var stopped error
 	for n, text := range tokens {

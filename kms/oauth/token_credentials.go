@@ -73,7 +73,7 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 			if err != nil {
 				return err
 			}
-			if err := s.jwt.UseProof(&req.Proof); err != nil {
+			if err := s.jwt.UseProof(c, &req.Proof); err != nil {
 				return err
 			}
 			w.Bind(thumbprint)

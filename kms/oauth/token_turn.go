@@ -95,7 +95,7 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 		return nil, refuseGrant(a, "ended")
 	}
 	if w.thumbprint != "" { // before the reuse, so that a replayed request ends no login
-		if err := w.s.jwt.UseProof(&req.Proof); err != nil {
+		if err := w.s.jwt.UseProof(w.c, &req.Proof); err != nil {
 			return nil, err
 		}
 	}

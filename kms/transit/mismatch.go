@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -32,6 +33,15 @@ func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyr
 	if !v.Type.RSA() && !v.Type.ECDSA() || len(input) > maxRetried {
 		return
 	}
+
+	if keyring.Expensive(v.Type, pass.Verify) {
+		release, err := c.CPU().Acquire() // all attempts share one turn
+		if err != nil {
+			return // the result is correct without the warning
+		}
+		defer release()
+	}
+
 	hashes, paddings := []keyring.Hash{keyring.SHA256, keyring.SHA384, keyring.SHA512}, []string{""}
 	if o.Prehashed {
 		hashes = []keyring.Hash{o.Hash}

@@ -179,6 +179,11 @@ func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
 // Signer is like Verify, and also returns the public key that signed the token, as SPKI DER. It checks
 // signatures in a slot of the given job, so it can also return the errors of fairshare.Job.Acquire.
 func (s *Source) Signer(ctx context.Context, cpu *fairshare.Job, t *jose.Token) ([]byte, error) {
+	return s.SignerWithin(ctx, nil, cpu, t)
+}
+
+// SignerWithin is like Signer, but waits for fetches only as long as the budget allows.
+func (s *Source) SignerWithin(ctx context.Context, budget *Budget, cpu *fairshare.Job, t *jose.Token) ([]byte, error) {
 	if !Lists(s.algs, t.Header.Alg) {
 		return nil, fmt.Errorf("%w: the token has %s, and the accepted ones are %v", ErrAlg, t.Header.Alg, s.algs)
 	}
@@ -200,7 +205,7 @@ func (s *Source) Signer(ctx context.Context, cpu *fairshare.Job, t *jose.Token) 
 	}
 	var unfinished, failed error
 	for i, f := range s.feeds {
-		unfinished = cmp.Or(unfinished, f.await(ctx, fetches[i]))
+		unfinished = cmp.Or(unfinished, budget.await(ctx, f, fetches[i]))
 		failed = cmp.Or(failed, f.Load().Err)
 		if latest := s.snapshot(); !slices.Equal(latest, seen) {
 			signer, named, err = verify(cpu, t, s.keysOf(latest))

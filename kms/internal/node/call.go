@@ -85,11 +85,13 @@ type Call struct {
 	refusedToken       *authstate.Token  // token that exists but was refused, as when sent from a disallowed address
 
 	compromised *keystate.KeyVersion // see NoteCompromised
+	spentJWT    bool                 // see NoteSpentJWT
 
 	// CPU time for expensive work; see cpu.go.
-	limiter    *fairshare.Limiter
-	job        *fairshare.Job // nil until the call needs it
-	mustFinish bool
+	limiter     *fairshare.Limiter
+	job         *fairshare.Job // nil until the call needs it
+	mustFinish  bool
+	keepWaiting bool
 
 	// The response depends on these. Just before it is sent, Confirm checks that they are still
 	// valid.

@@ -24,11 +24,11 @@ func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, ho
 // and mount must still be usable. On error the result must be withheld.
 //
 // Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
-// errs.VersionTooOld, errs.Busy, errs.ApprovalRequired, and those of stillAllowed.
+// errs.VersionTooOld, errs.Busy, errs.ApprovalRequired, errs.OutcomeUnknown, and those of stillAllowed.
 func (n *Node) Confirm(c *Call) error {
 	v, err := n.servingView(c)
 	if err != nil {
-		return err
+		return c.unknownIfSpent(err)
 	}
 	// Check the caller first: an unauthorized one must not learn the state of a key.
 	if err := n.stillAllowed(v, c); err != nil {

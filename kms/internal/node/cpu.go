@@ -34,6 +34,8 @@ func (c *Call) CPU() *fairshare.Job {
 
 	if c.mustFinish {
 		c.job.Canceled = nil
+	}
+	if c.mustFinish || c.keepWaiting || c.UseConsumed {
 		c.job.MaxWait = 0
 	}
 	return c.job
@@ -49,6 +51,10 @@ func (c *Call) ReleaseCPU() { c.job.Release() }
 // MustFinish makes the call wait for CPU time for as long as it takes. Call it once the request has had an effect,
 // because errs.Busy would tell the client that it can safely retry. [Call.Committed] calls it.
 func (c *Call) MustFinish() { c.mustFinish = true }
+
+// KeepWaiting makes the call wait for CPU time for as long as its client stays connected. Call it once the request
+// has spent a credential that a retry would need. [Call.UseConsumed] has the same effect.
+func (c *Call) KeepWaiting() { c.keepWaiting = true }
 
 // cpuCaller identifies the caller so that creating tokens or changing addresses doesn't increase a group's share.
 func (c *Call) cpuCaller() fairshare.Caller {

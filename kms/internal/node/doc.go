@@ -38,7 +38,7 @@
 //   - Send a new secret, a long response or a batch: [Node.ConfirmSecret], [Node.Stream],
 //     [Call.NextItem].
 //   - Wait for CPU time before expensive work: [Call.CPU], [Call.PaceBatch], [Call.ReleaseCPU],
-//     [Call.MustFinish], [Node.AcquireKeygen].
+//     [Call.MustFinish], [Call.KeepWaiting], [Node.AcquireKeygen].
 //   - Audit a sensitive value: [Node.Hash]; the use of a compromised key: [Call.NoteCompromised].
 //   - Make or find a token: [Node.NewBatchToken], [Node.LookupToken].
 //   - List objects with their descriptions: [Node.ListDetails], [Listing].

@@ -33,7 +33,7 @@ func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 		a.Note("compromised", fmt.Sprintf("%s:v%d", c.View.Mounts().Label(v.Mount, v.Name), v.Number))
 	}
 	if closeErr := n.Record(a, err); closeErr != nil || err != nil && translate.Outcome(err) != audit.OutcomeRefused {
-		return errs.First(closeErr, err)
+		return c.unknownIfSpent(errs.First(closeErr, err))
 	}
 	withheld := n.Confirm(c)
 	if withheld != nil && errs.Code(withheld) != errs.Code(err) {
@@ -42,6 +42,19 @@ func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 		n.Audit.AppendLate(&rec)
 	}
 	return errs.First(withheld, err)
+}
+
+// NoteSpentJWT records that the call has used up a single-use JWT. If the node then can't audit or send the response,
+// the call fails with errs.OutcomeUnknown, because a retry would be rejected as a replay.
+func (c *Call) NoteSpentJWT() { c.spentJWT = true }
+
+// unknownIfSpent returns the error to report for a failure of the node. See [Call.NoteSpentJWT].
+func (c *Call) unknownIfSpent(failure error) error {
+	if !c.spentJWT {
+		return failure
+	}
+	return errs.Errorf(errs.OutcomeUnknown,
+		"the token was used up, but the result is withheld (%s); do not accept the token", errs.Code(failure))
 }
 
 // NoteCompromised makes Finish name v in the audit record, if v was ever marked compromised.

@@ -77,6 +77,7 @@ func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call,
 	c.Fenced = opts.Latest
 	if opts.Previous != nil {
 		c.RateChecked, c.Kept = opts.Previous.RateChecked, opts.Previous.Kept
+		c.keepWaiting = opts.Previous.keepWaiting
 		if opts.Previous.UseConsumed { // the previous attempt already counted against the token's use limit; do not count it twice
 			c.Token, c.Login, c.UseConsumed, c.Caller = opts.Previous.Token, opts.Previous.Login, true, opts.Previous.Caller
 		}
