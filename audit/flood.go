@@ -126,6 +126,10 @@ func (f *flood) add(code string, now time.Time) {
 // drain writes the records queued by Refuse. If the write fails, it counts them toward the next
 // summary record instead.
 func (l *Log) drain() {
+	// Wait for a drain in progress, so that the refusals that it took are also written when this call returns.
+	l.housekeeper.mu.Lock()
+	defer l.housekeeper.mu.Unlock()
+
 	f := &l.flood
 	f.mu.Lock()
 	queue, codes := f.queue, f.queued
