@@ -34,8 +34,8 @@ var (
 // Faults of a running node's log; see Store.LogFault. They appear in sys/health, so they must not contain paths.
 var (
 	ErrLogStalled  = errors.New("the data directory's disk isn't responding")
-	ErrLogDetached = errors.New("raft.db was deleted, moved, or replaced while the node was running, " +
-		"so save a backup with 'signet operator snapshot save' before you stop the node")
+	ErrLogDetached = errors.New("raft.db was deleted, moved, or replaced while the node was running; " +
+		"if no other node is healthy, save a backup with 'signet operator snapshot save' before you stop the node")
 )
 
 // Errors with which Open rejects a data directory.

@@ -3,6 +3,7 @@ package proof_test
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -203,6 +204,18 @@ func TestProofsAfterPruning(t *testing.T) {
 	wantRefusal(t, err, errs.NotFound, "@is-gone-pruned")
 	if v := verify(n).Logs[0]; len(v.Problems)+len(v.Findings) > 0 || v.Compared.From != tree.Pruned+1 {
 		t.Errorf("%+v", v)
+	}
+}
+
+func TestVerificationDoesNotWaitForAStalledNode(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Checkpoint()
+	n.Succeeds(os.Remove(filepath.Join(n.Core.Config.Store.Dir, "raft.db")))
+	n.Eventually("the node notices", func() bool { return n.Core.Store.LogFault() != nil })
+
+	if why := verify(n).Logs[0].Why; why != wire.AuditNodeUnavailable {
+		t.Errorf("the reason is %q, want %q", why, wire.AuditNodeUnavailable)
 	}
 }
 

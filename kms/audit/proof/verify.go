@@ -2,11 +2,13 @@ package proof
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/audit/checkpoint"
 	"github.com/signet-kms/signet/kms/errs"
@@ -66,6 +68,11 @@ type verification struct {
 
 // ownVerdicts is one node's side of Verify.
 func (s *Service) ownVerdicts(ctx context.Context, req wire.AuditVerifyRequest) ([]wire.AuditVerdict, error) {
+	// A verification needs both disks, and the caller would keep asking for as long as one of them hangs.
+	if errors.Is(s.node.Audit.Err(), audit.ErrStalled) || s.node.Store.LogFault() != nil {
+		return nil, errs.AuditUnavailable
+	}
+
 	job, err := s.verification(req.ID)
 	if err != nil {
 		return nil, err
