@@ -13,7 +13,7 @@ func (l *Log) Close() error {
 	if !l.housekeeper.stop() {
 		return nil
 	}
-	defer close(l.closed)
+	defer func() { l.closed <- struct{}{} }() // unlike closing the channel, this waits for the watchdog
 	return l.journal.close()
 }
 

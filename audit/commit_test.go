@@ -219,14 +219,14 @@ func TestCloseUnderLoad(t *testing.T) {
 	}
 }
 
-// Append's only allocation is the path that it passes to statx. The test allows a few more, because
-// under the race detector sync.Pool randomly drops items.
+// A commit allocates its group, the group's channel, its goroutine's closure, and the path that it passes to statx.
+// The test allows three more, because under the race detector sync.Pool randomly drops items.
 func TestAppendAllocates(t *testing.T) {
 	l := mustOpen(t, Options{})
 	r := full()
 	r.Fields, r.Late = nil, false
 	mustAppend(t, l, &r)
-	if n := testing.AllocsPerRun(200, func() { l.Append(&r) }); n > 4 {
+	if n := testing.AllocsPerRun(200, func() { l.Append(&r) }); n > 7 {
 		t.Errorf("%v allocations a record", n)
 	}
 }

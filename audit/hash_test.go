@@ -96,6 +96,7 @@ func TestHashConcurrent(t *testing.T) {
 func TestHashKeyIsRedacted(t *testing.T) {
 	secret := []byte("0123456789abcdef0123456789ABCDEF")
 	l := mustOpen(t, Options{})
+	must(t, l.Close()) // fmt reads the fields without locks, so the log's goroutines must have stopped
 	l.SetHashKey(secret)
 	l.Hash(Domain{}, []byte("x"))
 	k := l.key.Load()

@@ -17,7 +17,7 @@ type housekeeper struct {
 	quit, done chan struct{}
 	once       sync.Once
 
-	mu      sync.Mutex // serializes calls of Log.tick
+	mu      sync.Mutex // serializes calls of Log.tick and Log.drain
 	counted time.Time  // when the request counts collected by Log.Count were last written to the log
 	flushed time.Time  // when the file was last flushed
 
