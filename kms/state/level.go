@@ -26,7 +26,8 @@ import (
 //	10 outbound and foreign issuers; an algorithm for each version; ID tokens, opaque tokens and DPoP; the sid
 //	   of a login
 //	11 0.6.0: see stored.Release06Level
-const Level uint64 = 11
+//	12 0.7.0: see stored.Release07Level
+const Level uint64 = 12
 
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1

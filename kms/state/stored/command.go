@@ -42,6 +42,9 @@ const TokensLevel uint64 = 10
 // Release06Level is the feature level of the formats and command effects that release 0.6.0 adds to level 10.
 const Release06Level uint64 = 11
 
+// Release07Level is the feature level of the formats and command effects that release 0.7.0 adds.
+const Release07Level uint64 = 12
+
 // GrantLevel is the feature level that introduced clients and grants. Their rules are in package grant.
 const GrantLevel uint64 = 5
 
