@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/kms/keycache"
+	"github.com/signet-kms/signet/client/keycache"
 )
 
 // askInterval is the minimum time between fetches that tokens cause, and the longest pause after a failure.

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/signet-kms/signet/kms/keycache"
+	"github.com/signet-kms/signet/client/keycache"
 )
 
 const (

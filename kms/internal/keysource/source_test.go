@@ -26,8 +26,8 @@ import (
 	gojose "github.com/go-jose/go-jose/v4"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/keycache"
 	"github.com/signet-kms/signet/kms/internal/outbound"
-	"github.com/signet-kms/signet/kms/keycache"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
