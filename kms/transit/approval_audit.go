@@ -31,7 +31,7 @@ func noteNewRequest(a *gate.Admission, st *state.State, rule *approval.KeyRule, 
 	case ask.ChangesRule:
 		a.Note("approval.change", "remove")
 	case ask.Signatures != 0:
-		a.Note("approval.signatures", strconv.Itoa(ask.Signatures))
+		a.Note(wire.AuditApprovalSignatures, strconv.Itoa(ask.Signatures))
 	default:
 		a.Note(gate.ApprovalDigests, strings.Join(ask.Digests, ", "))
 	}
@@ -49,6 +49,14 @@ func noteApproved(a *gate.Admission, st *state.State, r *approval.Request) {
 	rule := st.Approvals.Rule(r.Mount, r.Key)
 	a.Note(wire.AuditApprovalApproverAuth, authPath(st, rule.AuthMount))
 	a.Note(wire.AuditApprovalLogin, rule.Trust)
+
+	switch {
+	case r.Ask.Signatures != 0:
+		a.Note(wire.AuditApprovalScope, wire.ApprovalScopeAnyInput)
+		a.Note(wire.AuditApprovalSignatures, strconv.Itoa(r.Ask.Signatures))
+	case len(r.Ask.Digests) != 0:
+		a.Note(wire.AuditApprovalScope, wire.ApprovalScopeDigest)
+	}
 }
 
 func noteRule(a *gate.Admission, r *wire.ApprovalRule) {
