@@ -42,6 +42,10 @@ const (
 	HeaderWarning = "X-Signet-Warning"
 	// HeaderRetryAfter is the number of seconds to wait before retrying after a 429 or 503.
 	HeaderRetryAfter = "Retry-After"
+	// HeaderTraceparent is the header of W3C Trace Context. The audit record contains its trace ID.
+	HeaderTraceparent = "Traceparent"
+	// HeaderCorrelationID carries an ID that the caller chose. The audit record contains it.
+	HeaderCorrelationID = "X-Correlation-Id"
 )
 
 // Values of [HeaderCoalesce].

@@ -223,6 +223,10 @@ type KeyVersion struct {
 	KID              string    // The key ID for JOSE headers, by default the RFC 7638 thumbprint.
 	State            string    // The version's state: `pending`, `active`, `suspended`, `retired`, `compromised`, or `destroyed`.
 	PublicOnly       bool      // Whether the version was imported without its private key.
+
+	// The `kid` that the version had before it was imported. If it is present, use it instead of `kid` in JWT headers
+	// and in your JWKS. It is only a label: audit records and receipts use `kid`.
+	JWTKID string
 }
 
 // keyVersionObject is the JSON form of an asymmetric version.
@@ -234,6 +238,7 @@ type keyVersionObject struct {
 	KID              string    `json:"kid"`
 	State            string    `json:"state"`
 	PublicOnly       bool      `json:"public_only,omitzero"`
+	JWTKID           string    `json:"jwt_kid,omitzero"`
 }
 
 // ErrWantKeyVersion is returned for a version that is neither number nor object.
