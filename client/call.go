@@ -41,6 +41,8 @@ type call struct {
 	oauth      bool // true for an issuer's OAuth endpoint, whose path is relative to / and whose form authenticates the caller
 	repeatable bool // true for a write that is safe to send twice without an idempotency key
 
+	bodyReadOnce bool // true for a streamed body that can't be sent again
+
 	holder *holder // the end user's token and the DPoP key of an OAuth call, or nil
 
 	token        Secret        // if set, it is sent instead of the client's token
@@ -60,6 +62,7 @@ type response struct {
 	retryAfter time.Duration
 	warnings   []string // warnings sent in the response headers
 	challenge  string   // the header WWW-Authenticate
+	requestID  string   // the header wire.HeaderRequestID
 	body       []byte
 
 	mayCoalesce bool // the node answered wire.CoalesceAllowed
@@ -67,16 +70,22 @@ type response struct {
 	reused      bool // the connection had carried an earlier request
 }
 
-// exchange performs a call with retries and failover. It returns an [*Error], a [*NetworkError], or an
-// error from the token source or from encoding the request. It reports the warnings in the headers.
-func (c *Client) exchange(ctx context.Context, cl call) (*response, error) {
+// exchange performs a call with retries, failover, and a new login if it needs one. It returns an [*Error], a
+// [*NetworkError], or an error from the token source or from encoding the request. It reports the warnings in the
+// headers.
+func (c *Client) exchange(ctx context.Context, cl call) (got *response, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	ctx, watch := watchToken(ctx)
-	token, err := c.tokenFor(ctx, cl)
-	if err != nil {
-		return nil, err
-	}
+
+	err = c.withToken(ctx, cl, func(token Secret) (err error) {
+		got, err = c.exchangeWith(ctx, cl, token)
+		return err
+	})
+	return got, err
+}
+
+// exchangeWith makes the attempts of a call that use one token.
+func (c *Client) exchangeWith(ctx context.Context, cl call, token Secret) (_ *response, err error) {
 	var body []byte
 	if form, ok := cl.body.(url.Values); ok {
 		body = []byte(form.Encode())
@@ -100,13 +109,13 @@ func (c *Client) exchange(ctx context.Context, cl call) (*response, error) {
 		}
 		if err == nil {
 			c.warnAll(got.warnings)
+			reportRequestID(ctx, got)
 			return got, nil
 		}
 		if network := (*NetworkError)(nil); errors.Is(err, errNoProof) && !uncertain && errors.As(err, &network) {
 			return nil, network.Err
 		}
 		cl.batchable = nil // retry alone, since the batch may be what failed
-		watch.report(err)
 		uncertain = carryUncertainty(err, uncertain)
 		lastErr = lastServerError(lastErr, err)
 		wait, again := route.next(err, got)
@@ -254,7 +263,7 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 	got = &response{
 		status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content,
 		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed, closed: resp.Close, challenge: resp.Header.Get("Www-Authenticate"),
-		reused: reused.Load(),
+		reused: reused.Load(), requestID: resp.Header.Get(wire.HeaderRequestID),
 	}
 	if len(c.nodes.all) == 1 && cl.releasedByNode(got) {
 		via.CloseIdleConnections() // they probably lead to the same node, and each would cost another attempt

@@ -39,6 +39,7 @@ type batchable struct {
 // request.
 type share struct {
 	result, warnings jsontext.Value // the call's element of batch_results, and the batch's warnings
+	requestID        string         // the ID of the batch request
 
 	// A failure that the call would have met alone too. All calls of the batch read these values.
 	refusal *response
@@ -131,12 +132,13 @@ func (c *Client) sendBatch(ctx context.Context, to destination, token Secret, bo
 		}
 	default:
 		var env struct {
-			Data     wire.BatchData[jsontext.Value] `json:"data"`
-			Warnings jsontext.Value                 `json:"warnings"`
+			Data      wire.BatchData[jsontext.Value] `json:"data"`
+			Warnings  jsontext.Value                 `json:"warnings"`
+			RequestID string                         `json:"request_id"`
 		}
 		if json.Unmarshal(got.body, &env) == nil && len(env.Data.BatchResults) == n {
 			for i, result := range env.Data.BatchResults {
-				shares[i] = share{result: result, warnings: env.Warnings}
+				shares[i] = share{result: result, warnings: env.Warnings, requestID: env.RequestID}
 			}
 		}
 	}
@@ -153,5 +155,9 @@ func (s share) response() *response {
 	if s.warnings == nil {
 		s.warnings = jsontext.Value("null")
 	}
-	return &response{status: http.StatusOK, body: slices.Concat([]byte(`{"data":`), s.result, []byte(`,"warnings":`), s.warnings, []byte("}"))}
+	return &response{
+		status:    http.StatusOK,
+		requestID: s.requestID,
+		body:      slices.Concat([]byte(`{"data":`), s.result, []byte(`,"warnings":`), s.warnings, []byte("}")),
+	}
 }

@@ -44,7 +44,11 @@ type Config struct {
 	// with its calls. A call may then be served by a node that has not yet applied the client's
 	// earlier writes.
 	NoIndex bool
-	// Token supplies the auth token. It is invoked once for each authenticated API call.
+	// Token supplies the auth token. It is invoked for each authenticated API call.
+	//
+	// If the source logs in, as [AppRole.TokenSource] does, and the server rejects its token, the client logs in and
+	// sends the call once more. It returns [ErrInvalidToken] instead if the call's outcome is unknown, if the call is
+	// a write under [WithIdempotencyKey], if it renews or revokes that token, or if Retry.Attempts is 1.
 	Token TokenSource
 	// OnLogin, if set, is called with each token that Token obtains by a login during a call of this
 	// client. A short-lived program can use it to revoke the token before it ends.
@@ -76,6 +80,13 @@ type Config struct {
 	// concurrent calls share batch requests, which costs the server much less. A batch has one
 	// request ID. Calls that a rate limit or a token's num_uses counts never share one.
 	NoCoalescing bool
+	// WrapTransport, if it is set, wraps each of the client's HTTP transports, for example to add tracing with
+	// otelhttp. The wrapper sees every attempt, with the context of its call. It must pass that context on, and must
+	// not retry requests, because only the client knows when a retry is safe. Headers and bodies contain secrets, so
+	// don't log them.
+	//
+	// WrapTransport implies NoCoalescing, because a shared request couldn't carry the trace of each call.
+	WrapTransport func(http.RoundTripper) http.RoundTripper
 }
 
 // Retry limits how often and how fast a call is retried.
@@ -111,7 +122,7 @@ type Client struct {
 	onLogin    func(*wire.Auth)
 	certLogins *http.Client // nil without a client certificate
 
-	coalescer *coalescer // nil if Config.NoCoalescing is set
+	coalescer *coalescer // nil if calls never share a request
 	profiles  profileLimits
 }
 
@@ -148,7 +159,7 @@ func New(cfg Config) (*Client, error) {
 	if cfg.ClientCert != "" {
 		c.certLogins = newCertLoginClient(cfg, tlsConfig)
 	}
-	if !cfg.NoCoalescing {
+	if !cfg.NoCoalescing && cfg.WrapTransport == nil {
 		c.coalescer = newCoalescer()
 	}
 	for _, base := range addresses {

@@ -62,7 +62,7 @@ func (a CertAuth) DeleteCRL(ctx context.Context, name string) error {
 func newCertLoginClient(cfg Config, tlsConfig *tls.Config) *http.Client {
 	t := newTransport(cfg, tlsConfig)
 	t.DisableKeepAlives = true
-	return newHTTPClient(t)
+	return newHTTPClient(cfg, t)
 }
 
 // clientCertificate is a key pair in files that another program may replace.

@@ -64,7 +64,7 @@ func TestJWTSourcesReadTheFileForEachLogin(t *testing.T) {
 		}
 		for i, jwt := range []string{someJWT("1"), someJWT("2")} {
 			writeFile(t, file, []byte(jwt+"\n"))
-			_ = doRead(c)
+			_ = c.Token().RevokeSelf(t.Context()) // it logs in only once, and makes the next call log in again
 			if got, want := logins.requests()[i], (seen{"PUT", path, "", `{"role":"web","jwt":"` + jwt + `"}`}); got != want {
 				t.Errorf("got %v, want %v", got, want)
 			}

@@ -172,16 +172,38 @@ func (c *Client) upload(ctx context.Context, cl call, body io.Reader, out any) e
 // openStream makes a call with a streamed request or response body, and returns a successful
 // response as soon as its headers arrive. It tries each address at most once, moving on only if a
 // node is unreachable or not serving.
-func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (*http.Response, error) {
-	token, err := c.tokenFor(ctx, cl)
-	if err != nil {
-		return nil, err
+func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (resp *http.Response, err error) {
+	seeker, canSeek := body.(io.Seeker)
+	var start int64
+	if canSeek {
+		start, err = seeker.Seek(0, io.SeekCurrent)
+		canSeek = err == nil // an *os.File may be a pipe
 	}
-	seeker, replayable := body.(io.Seeker)
-	replayable = replayable || body == nil
+	cl.bodyReadOnce = body != nil && !canSeek
+
+	rewind := func() (err error) {
+		if canSeek {
+			_, err = seeker.Seek(start, io.SeekStart)
+		}
+		return err
+	}
+	err = c.withToken(ctx, cl, func(token Secret) (err error) {
+		resp, err = c.openStreamWith(ctx, cl, token, body, rewind)
+		return err
+	})
+	return resp, err
+}
+
+// openStreamWith makes the attempts of openStream that use one token. It calls rewind before each attempt.
+func (c *Client) openStreamWith(
+	ctx context.Context, cl call, token Secret, body io.Reader, rewind func() error,
+) (*http.Response, error) {
 	tried := make([]bool, len(c.nodes.all))
 	idemKey := cl.idempotencyKey(ctx)
 	for at := c.nodes.pick(tried, cl.mutates, true); ; {
+		if err := rewind(); err != nil {
+			return nil, err
+		}
 		tried[at] = true
 		base := c.nodes.all[at].base
 		sent := &sentBody{r: body}
@@ -189,6 +211,7 @@ func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (*http
 		if err == nil {
 			c.nodes.markHealthy(at)
 			c.warnAll(resp.Header.Values(wire.HeaderWarning))
+			reportRequestID(ctx, &response{requestID: resp.Header.Get(wire.HeaderRequestID)})
 			return resp, nil
 		}
 		serverErr := (*Error)(nil)
@@ -196,13 +219,8 @@ func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (*http
 			err = &NetworkError{Method: cl.method, Path: cl.path, Address: base.String(), Err: err, mayHaveHappened: cl.mutates && reached && sent.all.Load()}
 		}
 		tryNext := serverErr != nil && (serverErr.Code.NothingHappened() || serverErr.Code == wire.Sealed) || serverErr == nil && !reached
-		if at = c.nodes.pick(tried, cl.mutates, false); at < 0 || !replayable || !tryNext || ctx.Err() != nil {
+		if at = c.nodes.pick(tried, cl.mutates, false); at < 0 || cl.bodyReadOnce || !tryNext || ctx.Err() != nil {
 			return nil, err
-		}
-		if seeker != nil {
-			if _, err := seeker.Seek(0, io.SeekStart); err != nil {
-				return nil, err
-			}
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 // lifetime have passed. It never renews, so it suits batch tokens. Pass the zero Secret if the role
 // does not require a secret ID. The client of a needs no token; give the source to another client.
 //
-// While a new login fails, the source returns the old token until it expires. If the server refuses
-// a token early, as after a restore, that call fails with [ErrInvalidToken] and the next one logs in.
+// While a new login fails, the source returns the old token until it expires. If the server rejects
+// a token early, as after a revocation, the client logs in and sends the call once more; see [Config.Token].
 func (a AppRole) TokenSource(roleID string, secretID Secret) TokenSource {
 	return newLoginSource(func(ctx context.Context) (*wire.Auth, error) { return a.Login(ctx, roleID, secretID) }).token
 }
@@ -110,13 +110,44 @@ type tokenWatch struct{ refused func() }
 
 type tokenWatchKey struct{}
 
-func watchToken(ctx context.Context) (context.Context, *tokenWatch) {
-	w := &tokenWatch{}
-	return context.WithValue(ctx, tokenWatchKey{}, w), w
+// withToken calls send with the call's token. If the server rejects a token that came from a login, withToken logs in
+// again and repeats send once, provided that this is safe.
+func (c *Client) withToken(ctx context.Context, cl call, send func(token Secret) error) error {
+	var rejected *Error
+	for {
+		watch := &tokenWatch{}
+		token, err := c.tokenFor(context.WithValue(ctx, tokenWatchKey{}, watch), cl)
+		if err != nil && rejected != nil {
+			rejected.Errors = append(rejected.Errors, "logging in again failed: "+err.Error())
+			return rejected
+		}
+		if err != nil {
+			return err
+		}
+
+		err = send(token)
+		fromLogin := watch.refused != nil
+		if !fromLogin || !errors.Is(err, ErrInvalidToken) {
+			return err
+		}
+		watch.refused()
+
+		alreadyRepeated := rejected != nil
+		if alreadyRepeated || !c.mayRepeatWithNewToken(ctx, cl, err) || !errors.As(err, &rejected) {
+			return err
+		}
+	}
 }
 
-func (w *tokenWatch) report(err error) {
-	if w.refused != nil && errors.Is(err, ErrInvalidToken) {
-		w.refused()
-	}
+// mayRepeatWithNewToken reports whether a call that failed with err can be sent again under another token.
+func (c *Client) mayRepeatWithNewToken(ctx context.Context, cl call, err error) bool {
+	// An idempotency key belongs to one token, so the server wouldn't recognize a write that it has already applied.
+	// If the program chose the key, it may have sent the write in an earlier call.
+	_, programChoseKey := ctx.Value(contextKey{}).(string)
+	mayBeApplied := errors.Is(err, ErrOutcomeUnknown) || (cl.keyed() && programChoseKey)
+
+	aboutOldToken := cl.path == "auth/token/renew-self" || cl.path == "auth/token/revoke-self"
+	retriesOff := c.retry.Attempts == 1
+
+	return !mayBeApplied && !aboutOldToken && !retriesOff && !cl.bodyReadOnce
 }

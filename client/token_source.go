@@ -42,6 +42,7 @@ func (c *Client) CurrentToken(ctx context.Context) (Secret, error) {
 	if c.token == nil {
 		return Secret{}, ErrNoToken
 	}
+	ctx = withoutRequestID(ctx) // a login isn't the call that the program asked about
 	token, err := c.token(context.WithValue(ctx, callerKey{}, c))
 	if err != nil {
 		return Secret{}, err

@@ -42,19 +42,32 @@ func newTransport(cfg Config, tlsConfig *tls.Config) *http.Transport {
 }
 
 // newHTTPClient returns a client that never follows a redirect, which could carry the token to another host.
-func newHTTPClient(t *http.Transport) *http.Client {
+func newHTTPClient(cfg Config, t *http.Transport) *http.Client {
+	var transport http.RoundTripper = t
+	if cfg.WrapTransport != nil {
+		transport = wrappedTransport{RoundTripper: cfg.WrapTransport(t), base: t}
+	}
+
 	return &http.Client{
-		Transport:     t,
+		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
+
+// wrappedTransport keeps CloseIdleConnections working, which failover depends on and most wrappers don't pass on.
+type wrappedTransport struct {
+	http.RoundTripper
+	base *http.Transport
+}
+
+func (t wrappedTransport) CloseIdleConnections() { t.base.CloseIdleConnections() }
 
 // newSharedClient returns the client for all requests that no http1Pool takes. Over TLS it prefers HTTP/2.
 func newSharedClient(cfg Config, tlsConfig *tls.Config) *http.Client {
 	t := newTransport(cfg, tlsConfig)
 	t.ForceAttemptHTTP2 = true
 	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: probeAfter, PingTimeout: probeTimeout}
-	return newHTTPClient(t)
+	return newHTTPClient(cfg, t)
 }
 
 // http1Pool holds HTTP/1.1 connections to one https address, because a small request costs the server
@@ -85,7 +98,7 @@ func newHTTP1Pool(cfg Config, tlsConfig *tls.Config) *http1Pool {
 	t.MaxConnsPerHost = t.MaxIdleConnsPerHost
 	// TCP sends no keep-alive probe while a request is unacknowledged.
 	t.ResponseHeaderTimeout = probeAfter + probeTimeout
-	return &http1Pool{http: newHTTPClient(t), maxSize: t.MaxConnsPerHost, size: 1}
+	return &http1Pool{http: newHTTPClient(cfg, t), maxSize: t.MaxConnsPerHost, size: 1}
 }
 
 // suitsPool reports whether the call is a small operation that changes no state, such as sign or decrypt.

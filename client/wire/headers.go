@@ -42,6 +42,9 @@ const (
 	HeaderWarning = "X-Signet-Warning"
 	// HeaderRetryAfter is the number of seconds to wait before retrying after a 429 or 503.
 	HeaderRetryAfter = "Retry-After"
+	// HeaderRequestID, in a response, is the ID of the request in the audit log. Servers before 0.7.0 send the ID
+	// only in the body.
+	HeaderRequestID = "X-Signet-Request-Id"
 	// HeaderTraceparent is the header of W3C Trace Context. The audit record contains its trace ID.
 	HeaderTraceparent = "Traceparent"
 	// HeaderCorrelationID carries an ID that the caller chose. The audit record contains it.
