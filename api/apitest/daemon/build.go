@@ -24,6 +24,20 @@ var defaultBinary = sync.OnceValues(func() (string, error) { return Build(BuildO
 // Binary returns the path of the server built from this checkout. Only the first call builds it.
 func Binary() (string, error) { return defaultBinary() }
 
+// ExportBinary makes package signettest use the server of this checkout, unless SIGNET_TEST_BINARY already names one.
+// Call it in TestMain.
+func ExportBinary() error {
+	if os.Getenv("SIGNET_TEST_BINARY") != "" {
+		return nil
+	}
+
+	binary, err := Binary()
+	if err != nil {
+		return err
+	}
+	return os.Setenv("SIGNET_TEST_BINARY", binary)
+}
+
 // Build compiles a program and returns the binary's path. The file is in Go's build cache, so the caller
 // must not change or remove it. SIGNET_TEST_RACE=1 builds with the race detector.
 //
