@@ -1,19 +1,40 @@
-// Package client is the Go SDK for Signet. It has a method for each request in package wire, and
-// handles addresses, TLS, tokens, retries and typed errors. It also provides [Signer], a
-// crypto.Signer whose private key stays on the server.
+// Package client is the Go SDK for Signet. It signs, verifies, encrypts, decrypts, and issues JWTs with keys that stay
+// on the server.
 //
-// It never logs, follows a redirect, sends a token unencrypted to another host, or buffers a
-// response of unbounded size. It imports no server code.
+// Create one [Client] for your whole program. [FromEnvironment] reads the same variables as the CLI, such as
+// SIGNET_ADDR and SIGNET_TOKEN:
 //
-// A write takes effect at most once. Every retry, on any node, carries the idempotency key of the
-// first attempt. A write without such a key is retried only if the previous attempt certainly had
-// no effect, or if a repeat is harmless, as for [TokenEndpoint.Refresh]. A timeout, a truncated
-// response or a 5xx without a Signet error code can leave the outcome unknown. The error then
-// matches [ErrOutcomeUnknown], and the caller should read before writing again. Calls that change
-// nothing (reads, sign, verify, encrypt, decrypt) are retried with exponential backoff and jitter
-// within the deadline.
+//	cl, err := client.New(client.FromEnvironment())
+//	if err != nil {
+//		return err
+//	}
+//	signed, err := cl.Transit("").Sign(ctx, "release", wire.SignRequest{Input: wire.BytesOf(message)})
 //
-// Start reading at config.go ([New], [FromEnvironment]), then call.go (one call from end to end),
-// retry.go (which failures are retried), failover.go and nodes.go (which node is tried next), and
-// coalesce.go (how concurrent signatures share a request).
+// Requests and responses are types of package [wire]. These are the main entry points:
+//
+//   - [Client.Transit] manages keys, and signs, verifies, encrypts, and decrypts with them.
+//   - [Transit.Signer] returns a crypto.Signer for crypto/x509 and crypto/tls.
+//   - [Transit.KeySet] signs the JWTs that your service builds, and serves their JWKS. The subpackages golangjwt and
+//     gojose connect it to those libraries.
+//   - [Client.JWT] has Signet build JWTs from a profile. The subpackage verify checks them without a Signet token.
+//   - The subpackage signettest starts a real node for your tests.
+//
+// # Logging in
+//
+// Set [Config.Token] to a source such as [AppRole.TokenSource]. The client then logs in on first use, before its token
+// expires, and after its token is revoked. In a CI job or a Pod, [FromEnvironment] can do this without any code.
+//
+// # Errors and retries
+//
+// Use errors.Is with values such as [ErrPermissionDenied] and [ErrUnavailable], or errors.As with [*Error] for the
+// code and the field. The client retries temporary failures, and fails over between [Config.Addresses].
+//
+// A write takes effect at most once, because every retry carries the idempotency key of the first attempt. A write
+// without such a key is retried only if that is certainly harmless. If the client can't tell whether a write took
+// effect, the error matches [ErrOutcomeUnknown]. Read the object before you write it again.
+//
+// # Tracing
+//
+// [Config.WrapTransport] adds tracing or metrics to each request, and [OnRequestID] gives you the ID of a call's audit
+// record. The client itself never logs. It also never follows a redirect, or sends a token to another host unencrypted.
 package client

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -181,4 +182,10 @@ func oneLine(text string) string {
 		text = strings.ToValidUTF8(text[:longest], "") + "…"
 	}
 	return text
+}
+
+// hasCode reports whether err is an [*Error] with one of the codes.
+func hasCode(err error, codes ...wire.Code) bool {
+	var serverErr *Error
+	return errors.As(err, &serverErr) && slices.Contains(codes, serverErr.Code)
 }

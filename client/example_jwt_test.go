@@ -40,6 +40,7 @@ func ExampleJWT_WriteIssuer() {
 		log.Fatal(err)
 	}
 	fmt.Println(issuer.JWKSURI)
+	// Output: https://signet.example/issuers/acme/jwks.json
 }
 
 // Issue an access token for a user, then verify it as a receiving service would.
@@ -50,7 +51,7 @@ func ExampleJWT_Sign() {
 	}
 	ctx, jwt, user := context.Background(), cl.JWT(), "user:1"
 
-	issued, err := jwt.Sign(ctx, "acme", "access", wire.JWTSignRequest{
+	issued, err := jwt.Sign(ctx, "shop", "access", wire.JWTSignRequest{
 		JWTSignInput: wire.JWTSignInput{
 			Subject: &user, Audience: wire.Audience{"api://orders"}, Scope: "orders:read",
 			TTL: wire.DurationOf(10 * time.Minute), Claims: jsontext.Value(`{"role":"clerk"}`),
@@ -60,7 +61,7 @@ func ExampleJWT_Sign() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	verdict, err := jwt.Verify(ctx, "acme", wire.JWTVerifyRequest{
+	verdict, err := jwt.Verify(ctx, "shop", wire.JWTVerifyRequest{
 		Token: issued.Token, Audience: "api://orders", Scope: "orders:read",
 	})
 	switch {
@@ -69,7 +70,8 @@ func ExampleJWT_Sign() {
 	case !verdict.Active:
 		log.Fatal("not accepted: ", verdict.Reason)
 	}
-	fmt.Printf("%s until %s\n", verdict.Claims, issued.ExpiresAt)
+	fmt.Println("active:", verdict.Active)
+	// Output: active: true
 }
 
 // Refresh a user's tokens as the client "shop", which has no secret.

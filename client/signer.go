@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ecdsa"
@@ -12,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,12 +31,12 @@ var (
 )
 
 // Signer is a crypto.Signer backed by one version of a transit key. Use it wherever Go code expects
-// a private key (crypto/tls, crypto/x509, JOSE libraries); the private key stays on the server. It
+// a private key (crypto/tls, crypto/x509); the private key stays on the server. It
 // is safe for concurrent use. Concurrent calls for a P-256 or Ed25519 key share batch requests, also
 // between the Signers of one [Client]; see [Config.NoCoalescing].
 //
 // A Signer keeps its version when the key is rotated, because Public must not change. Create a new
-// Signer to use the new version.
+// Signer to use the new version. To sign JWTs, use a [KeySet], which follows rotations.
 type Signer struct {
 	transit Transit
 	key     string
@@ -60,7 +62,7 @@ type SignerOptions struct {
 }
 
 // Signer reads the public key of a transit key and returns a signer. It returns
-// [ErrNotASigningKey] for a key that does not sign.
+// [ErrNotASigningKey] for a key that does not sign. It requires the read capability on the key.
 func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*Signer, error) {
 	version := opts.Version
 	var data wire.KeyData
@@ -98,10 +100,40 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 		return nil, fmt.Errorf("%s version %d: %w: %w", key, version, ErrNotASigningKey, err)
 	}
 	return &Signer{
-		transit: t, key: key, version: version, kid: entry.KID, public: public,
+		transit: t, key: key, version: version, kid: jwtKeyID(entry), public: public,
 		timeout: orDefault(opts.Timeout, t.c.timeout), context: opts.Context, needsApproval: data.ApprovalRule != nil,
 	}, nil
 }
+
+// Signers returns a [Signer] for each version of a key that you have already read, oldest first. It makes no request.
+// It omits compromised versions and versions without a key pair, and returns nothing for a derived key. Whether a
+// version's state allows signing is decided by the server, at each signature. To publish a JWKS, use a [KeySet].
+func (t Transit) Signers(key wire.KeyData) (signers []*Signer) {
+	for number, entry := range key.Keys {
+		version, _ := strconv.Atoi(number)
+		public, err := parsePublicKey(key.FullType(), entry.PublicKey)
+		hasKeyPair := err == nil && version > 0 && !entry.PublicOnly && !key.Derived
+		if !hasKeyPair || entry.State == wire.StateCompromised {
+			continue
+		}
+
+		signers = append(signers, &Signer{
+			transit:       t,
+			key:           key.Name,
+			version:       version,
+			kid:           jwtKeyID(entry),
+			public:        public,
+			timeout:       t.c.timeout,
+			needsApproval: key.ApprovalRule != nil,
+		})
+	}
+
+	slices.SortFunc(signers, func(a, b *Signer) int { return a.version - b.version })
+	return signers
+}
+
+// jwtKeyID returns the kid by which JWTs refer to a version.
+func jwtKeyID(version wire.KeyVersion) string { return cmp.Or(version.JWTKID, version.KID) }
 
 // signingVersion returns the key's default signing version. Release 0.4 servers do not report a
 // default, so it falls back to the latest version, or the previous one while the latest is pending.
@@ -120,7 +152,8 @@ func signingVersion(key *wire.KeyData) int {
 // Neither crypto/x509 nor crypto/tls knows the last type.
 func (s *Signer) Public() crypto.PublicKey { return s.public }
 
-// KeyID returns the version's kid, for use in a JOSE header.
+// KeyID returns the version's kid, for use in a JOSE header. It is the label that the version was imported with, if it
+// has one, and otherwise the RFC 7638 thumbprint.
 func (s *Signer) KeyID() string { return s.kid }
 
 // Version returns the version of the key.
@@ -147,6 +180,11 @@ func (s *Signer) SignContext(ctx context.Context, digest []byte, opts crypto.Sig
 	if err != nil {
 		return nil, err
 	}
+	return s.send(ctx, req, digest)
+}
+
+// send has the server sign digest with the options in req, and returns the decoded signature.
+func (s *Signer) send(ctx context.Context, req wire.SignRequest, digest []byte) ([]byte, error) {
 	req.KeyVersion = wire.IntOf(s.version)
 	item := wire.SignItem{Input: wire.BytesOf(digest)}
 	if s.context != "" {
@@ -162,7 +200,12 @@ func (s *Signer) SignContext(ctx context.Context, digest []byte, opts crypto.Sig
 	if !ok {
 		return nil, fmt.Errorf("sign with %s: %w: a signature of another version", s.key, ErrBadAnswer)
 	}
-	signature, err := base64.StdEncoding.DecodeString(body)
+
+	encoding := base64.StdEncoding
+	if req.MarshalingAlgorithm == wire.MarshalingJWS {
+		encoding = base64.RawURLEncoding
+	}
+	signature, err := encoding.DecodeString(body)
 	if err != nil {
 		return nil, fmt.Errorf("sign with %s: %w: %w", s.key, ErrBadAnswer, err)
 	}

@@ -15,7 +15,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
-	{"standard library only", "audit/operation kms/keycache kms/detach"},
+	{"standard library only", "audit/operation kms/detach"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
@@ -42,8 +42,13 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	},
 	{
 		reason: "a service that verifies tokens needs neither the server nor the SDK",
-		from:   "client/verify client/dpop client/jose client/rawjson client/mldsakey client/redact",
-		to:     "client", toExcept: "client/dpop client/jose client/rawjson client/mldsakey client/redact",
+		from:   "client/verify client/dpop client/jose client/rawjson client/mldsakey client/redact client/keycache",
+		to:     "client", toExcept: "client/dpop client/jose client/rawjson client/mldsakey client/redact client/keycache",
+	},
+	{reason: "the SDK contains no server code", from: "client", to: "kms"},
+	{
+		reason: "a program links only the JWT library that it chose, and no test code",
+		from:   "client", to: "client/golangjwt client/gojose client/signettest",
 	},
 	{reason: "auth methods are found through the mount table", from: "kms/mount kms/audit/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
 	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/profile kms/backup", to: "kms/clock raftstore seal audit"},
@@ -90,7 +95,12 @@ var restricted = []struct {
 		},
 	},
 	{"C code stays in one package, which the default build leaves out", `^C\.`, []string{"kms/internal/keyring/libcrypto/binding.go"}},
-	{"a node is no client of its own API", `^client\.`, []string{"cmd/", "api/apitest/", "scripts/", "docs/examples/"}},
+	{"a node is no client of its own API", `^client\.`, []string{"cmd/", "api/apitest/", "scripts/", "docs/examples/", "client/"}},
+	{
+		"in the SDK, only an adapter imports its JWT library",
+		`^github.com/(golang-jwt|go-jose|lestrrat-go)/`,
+		[]string{"client/golangjwt/", "client/gojose/", "kms/", "cmd/", "api/", "scripts/", "docs/examples/"},
+	},
 	{"only the gate checks policy first", `^kms/internal/pass\.Mint$`, []string{"kms/internal/gate/"}},
 	{"raft stays behind raftstore", `^github.com/hashicorp/raft`, []string{"raftstore/"}},
 	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go"}},
