@@ -28,12 +28,16 @@ func TestPythonGuide(t *testing.T) {
 func TestNodeGuide(t *testing.T) {
 	g := newGuide(t, "nodejs.md", "npm", "--version")
 	g.useExample(t, "nodejs", "ts", "session_check.ts")
+	g.installPackages(t)
+	g.follow(t, "export npm_config_update_notifier=false\n", g.rejections+"node session_check.js\n")
+}
+
+func (g guide) installPackages(t *testing.T) {
 	npm := exec.Command("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier", "--prefer-offline")
 	npm.Dir = g.dir
 	if out, err := npm.CombinedOutput(); err != nil {
 		t.Fatalf("npm ci: %v\n%s", err, out)
 	}
-	g.follow(t, "export npm_config_update_notifier=false\n", g.rejections+"node session_check.js\n")
 }
 
 func TestCurlAndJavaGuide(t *testing.T) {

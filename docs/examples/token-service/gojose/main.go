@@ -1,0 +1,52 @@
+// Command gojose is a token service that uses go-jose and keeps its key in Signet.
+// It gives a token to anyone who asks, so it listens only on loopback.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"log"
+	"net/http"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/gojose"
+)
+
+func main() {
+	port := flag.String("port", "8080", "port to listen on")
+	flag.Parse()
+
+	signet, err := client.New(client.FromEnvironment())
+	if err != nil {
+		log.Fatal(err)
+	}
+	keys, err := signet.Transit("").KeySet(context.Background(), "tokens", "RS256", client.KeySetOptions{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	http.Handle("/jwks.json", keys)
+
+	http.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
+		token, err := issue(r.Context(), keys, "user:1")
+		if err != nil {
+			log.Print(err)
+			http.Error(w, "try again later", http.StatusServiceUnavailable)
+			return
+		}
+		_, _ = fmt.Fprint(w, token)
+	})
+	log.Fatal(http.ListenAndServe("127.0.0.1:"+*port, nil))
+}
+
+func issue(ctx context.Context, keys *client.KeySet, subject string) (string, error) {
+	claims := jwt.Claims{Subject: subject, Expiry: jwt.NewNumericDate(time.Now().Add(15 * time.Minute))}
+	options := new(jose.SignerOptions).WithType("JWT")
+
+	signer := gojose.NewSigner(ctx, keys, options) // was: jose.NewSigner(signingKey, options)
+	return jwt.Signed(signer).Claims(claims).Serialize()
+}
