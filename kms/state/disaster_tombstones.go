@@ -253,6 +253,7 @@ func endVersion(v *keystate.KeyVersion, e *tombstone.EndedVersion) *keystate.Key
 	case v.State == keystate.Destroyed:
 	case e.State == keystate.Destroyed:
 		next.State, next.Sealed, next.Destroyed = keystate.Destroyed, nil, e.Destroyed
+		next.SecretSum = nil
 	case v.State == keystate.Compromised:
 	case e.State == keystate.Compromised:
 		next.State, next.Suspended = keystate.Compromised, 0

@@ -69,6 +69,8 @@ func (c *RestoreKey) Apply(tx *Txn) error {
 			return stateerr.ErrKeyCompromised
 		}
 		switch {
+		case old == nil && tx.JWTKIDConflict(v) != nil:
+			return stateerr.ErrVersionConflict
 		case old == nil:
 		case old.IsLost():
 			if v = old.Filled(v); v.Type.ShortNonce() {
@@ -108,7 +110,14 @@ type AmendVersion struct {
 	Public       []byte   `codec:"p"` // the public key that Sealed and Certificates belong to
 	Sealed       []byte   `codec:"x,omitempty"`
 	Certificates [][]byte `codec:"e,omitempty"`
+	JWTKID       string   `codec:"k,omitempty"` // the label that came with the private key; needs feature level 12
 }
+
+func (c *AmendVersion) MinLevel() uint64 {
+	return stored.LevelIf(c.JWTKID != "", stored.Release07Level)
+}
+
+func (c *AmendVersion) Downgrade(uint64) stored.Command { return c } // as for CreateKey
 
 func (c *AmendVersion) Validate() error {
 	if len(c.Public) == 0 || len(c.Certificates) > MaxCertificates {
@@ -130,6 +139,12 @@ func (c *AmendVersion) Apply(tx *Txn) error {
 		return stateerr.ErrKeyCompromised
 	}
 	v := *old
+	if c.JWTKID != "" {
+		v.JWTKID = c.JWTKID
+		if tx.JWTKIDConflict(&v) != nil {
+			return stateerr.ErrVersionConflict
+		}
+	}
 	if len(c.Sealed) != 0 {
 		v.Sealed = c.Sealed
 	}

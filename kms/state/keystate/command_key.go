@@ -80,6 +80,9 @@ func (c *RotateKey) Apply(tx *Txn) error {
 	if tx.KeyBanned(&v) {
 		return stateerr.ErrKeyCompromised
 	}
+	if tx.JWTKIDConflict(&v) != nil {
+		return stateerr.ErrVersionConflict
+	}
 	if k.Lead > 0 && !c.NoLead {
 		v.MarkPending(tx.Time, stored.Nanos(k.Lead))
 		k.Signer = k.SignerNumber()
@@ -104,7 +107,10 @@ func (c *RotateKey) MinLevel() uint64 {
 // Downgrade keeps the version's fields, as for CreateKey.
 func (c *RotateKey) Downgrade(level uint64) stored.Command {
 	d := *c
-	if d.NoLead = false; level < stored.RotationBasisLevel {
+	if level < stored.Release06Level {
+		d.NoLead = false
+	}
+	if level < stored.RotationBasisLevel {
 		d.Basis = stored.Basis{}
 	}
 	return &d
@@ -125,6 +131,8 @@ type ConfigKey struct {
 	Owner       *string           `codec:"o,omitempty"`
 	SetTags     bool              `codec:"g,omitempty"` // replace the tags with Tags
 	Tags        map[string]string `codec:"t,omitempty"`
+
+	LatestIsSigning *bool `codec:"i,omitempty"` // needs feature level 12
 }
 
 func (c *ConfigKey) Apply(tx *Txn) error {
@@ -149,6 +157,7 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 	}
 	stored.SetIfPresent(&k.DeletionAllowed, c.DeletionAllowed)
 	stored.SetIfPresent(&k.AutoRotate, c.AutoRotate)
+	stored.SetIfPresent(&k.LatestIsSigning, c.LatestIsSigning)
 	if c.Lead != nil {
 		k.Lead = max(*c.Lead, 0)
 	}
@@ -164,10 +173,23 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 }
 
 func (c *ConfigKey) MinLevel() uint64 {
+	if c.LatestIsSigning != nil {
+		return stored.Release07Level
+	}
 	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags || len(c.Tags) != 0, stored.TokensLevel)
 }
 
-func (c *ConfigKey) Downgrade(uint64) stored.Command { return c } // refused, rather than done by half
+// Downgrade drops only a request to turn off LatestIsSigning, which can't be on yet. The other new fields stay, so
+// that the command is rejected instead of being partly applied.
+func (c *ConfigKey) Downgrade(uint64) stored.Command {
+	if c.LatestIsSigning == nil || *c.LatestIsSigning {
+		return c
+	}
+
+	older := *c
+	older.LatestIsSigning = nil
+	return &older
+}
 
 func (c *ConfigKey) ReplayResult(tx *Txn) any { return stored.Result(tx.Key(c.Mount, c.Name)) }
 

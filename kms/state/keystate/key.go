@@ -47,6 +47,8 @@ type Key struct {
 	// Lead is the lead time of a transit key: how many seconds a new version stays pending. An
 	// issuer's key uses Issuer.Lead instead.
 	Lead int64 `codec:"o,omitempty"`
+	// LatestIsSigning makes a read without query parameters report the signing version as the latest one.
+	LatestIsSigning bool `codec:"s,omitempty"` // field added in feature level 12
 
 	// Derived is set if each request names a context, from which its key is derived. Convergent is
 	// set if equal plaintexts under one context give equal ciphertexts. Neither ever changes.
@@ -85,6 +87,9 @@ func (k *Key) Labelled() Labels {
 
 // MinLevel returns the lowest cluster feature level that supports every field set in k.
 func (k *Key) MinLevel() uint64 {
+	if k.LatestIsSigning {
+		return stored.Release07Level
+	}
 	if k.Labels != nil || k.Outbound {
 		return stored.TokensLevel
 	}
@@ -155,6 +160,7 @@ func (k *Key) CheckNext(v *KeyVersion) error {
 // the backup's (o). The backup's settings win, except where the cluster's are more restrictive.
 func (k *Key) MergeSettings(own, o *Key) {
 	k.AutoRotate, k.Lead, k.Labels = o.AutoRotate, o.Lead, o.Labels
+	k.LatestIsSigning = o.LatestIsSigning
 	k.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed
 	k.MinDecryption = max(own.MinDecryption, o.MinDecryption)
 	k.MinEncryption = max(own.MinEncryption, o.MinEncryption)

@@ -130,6 +130,7 @@ func (b *KeyBackup) Updated(own *Key) *Key {
 		k.Latest, k.Signer, k.Imported, k.ImportRotation, k.KeySize = o.Latest, 0, o.Imported, o.ImportRotation, o.KeySize
 	}
 	o.AutoRotate, o.Lead, o.Labels = own.AutoRotate, own.Lead, own.Labels // Vault has no lead time and no labels
+	o.LatestIsSigning = own.LatestIsSigning
 	if k.Imported && !k.ImportRotation {
 		o.AutoRotate = 0
 	}

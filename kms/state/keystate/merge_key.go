@@ -68,6 +68,7 @@ func (m *merger) restoreKey(o *Key) {
 // version whose type has a short nonce is marked as due for rotation.
 func (m *merger) restoreVersion(o *KeyVersion) {
 	v := *o
+	v.JWTKID = m.restorableJWTKID(o)
 	if v.Type.ShortNonce() {
 		v.Encryptions = max(v.Encryptions, RotateEncryptions)
 	}
@@ -86,6 +87,14 @@ func (m *merger) restoreVersion(o *KeyVersion) {
 	}
 }
 
+// restorableJWTKID returns the label of the backup's version, unless the cluster has since given it to another version.
+func (m *merger) restorableJWTKID(o *KeyVersion) string {
+	if o.JWTKID == "" || m.JWTKIDConflict(o) != nil {
+		return ""
+	}
+	return o.JWTKID
+}
+
 // disableAsRestored disables a key version whose backup predates a disaster recovery, as that recovery would have done. The
 // lost cluster may have destroyed the version or marked it compromised after the backup was taken.
 func disableAsRestored(v *KeyVersion, r *clusterstate.DisasterRecovery, now int64) {
@@ -94,6 +103,7 @@ func disableAsRestored(v *KeyVersion, r *clusterstate.DisasterRecovery, now int6
 		v.State, v.Suspended = Suspended, r.Time
 	case Pending:
 		v.State, v.Sealed, v.Destroyed = Destroyed, nil, now
+		v.SecretSum = nil
 	}
 	if v.Type.ShortNonce() {
 		v.Encryptions = MaxEncryptions
@@ -208,6 +218,10 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 	v.FillFrom(own) // either copy may predate the import of the private key, or the certificates
 	v.FillFrom(o)
 	v.OpenPGP = mergeOpenPGP(own.OpenPGP, o.OpenPGP)
+	v.JWTKID = own.JWTKID
+	if v.JWTKID == "" {
+		v.JWTKID = m.restorableJWTKID(o)
+	}
 	if !own.IsPlaceholder() {
 		v.Type, v.Alg = own.Type, own.Alg // o may be one
 	}

@@ -2,6 +2,7 @@ package keystate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -56,6 +57,22 @@ func (s *Table) KIDInUse(v *KeyVersion, kid string) bool {
 	return slices.ContainsFunc(s.VersionsOf(v.Mount, v.Name), func(o *KeyVersion) bool {
 		return o.Number != v.Number && (o.KID == kid || o.PartnerKID != "" && o.PartnerKID == kid)
 	})
+}
+
+// JWTKIDConflict returns another version of v's transit key that the kid in v's JWTs would also name, or nil.
+func (s *Table) JWTKIDConflict(v *KeyVersion) *KeyVersion {
+	if !v.Imported || !v.Type.Asymmetric() {
+		return nil // v has no label, and nobody could have predicted its kid
+	}
+
+	for _, other := range s.VersionsOf(v.Mount, v.Name) {
+		isOthersLabel := other.JWTKID != "" && other.JWTKID == cmp.Or(v.JWTKID, v.KID)
+		isOthersThumbprint := v.JWTKID != "" && v.JWTKID == cmp.Or(other.KID, other.LostKID)
+		if other.Number != v.Number && (isOthersLabel || isOthersThumbprint) {
+			return other
+		}
+	}
+	return nil
 }
 
 // FirstVersion returns the first version number for a new key, normally 1. If a key with this name

@@ -139,6 +139,7 @@ func (tx *Txn) SetVersionState(v *KeyVersion, to VersionState) {
 func (tx *Txn) Erase(v *KeyVersion) {
 	d := *v
 	d.State, d.Sealed, d.Destroyed = Destroyed, nil, tx.Time
+	d.SecretSum = nil
 	d.KID, d.Lost, d.LostKID = cmp.Or(d.KID, d.LostKID), "", ""
 	tx.PutVersion(&d)
 }

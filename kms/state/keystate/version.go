@@ -64,6 +64,13 @@ type KeyVersion struct {
 	// PartnerKID is the kid that an outbound issuer's partner has given the version. KID stays as it is,
 	// because restores recognize a version by it.
 	PartnerKID string `codec:"d,omitempty"` // field added in feature level 10
+
+	// JWTKID is the kid that an imported version of a transit key had before. It is only a label that clients put
+	// into their JWTs, and Signet never identifies a version by it.
+	JWTKID string `codec:"K,omitempty"` // field added in feature level 12
+	// SecretSum is a hash of an imported HMAC secret. Unlike Fingerprint, it is the same however the secret was
+	// imported or padded. It is used only to report copies, is never shown, and is erased with the secret.
+	SecretSum []byte `codec:"S,omitempty"` // field added in feature level 12
 }
 
 // TokenKID returns the kid by which tokens, responses and audit records name v.
@@ -119,6 +126,8 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 // MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
+	case v.JWTKID != "" || len(v.SecretSum) != 0:
+		return stored.Release07Level
 	case v.OpenPGP != nil:
 		return stored.Release06Level
 	case v.Alg != "" || v.Iss != "" || v.PartnerKID != "":
