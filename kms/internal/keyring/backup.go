@@ -23,6 +23,10 @@ const (
 	maxRestored = 500 << 10
 )
 
+// maxRestoredSums is how many of the newest versions of a restored HMAC key get a SecretSum. The sums take under 4 KiB
+// beyond maxRestored, so that they never keep a key from being restored.
+const maxRestoredSums = 100
+
 // Backup is a key backup of Vault or OpenBao, with the caller's part in restoring it.
 type Backup struct {
 	// Text returns the backup as the user brought it; see backupJSON. The caller must wipe it. It is
@@ -81,7 +85,14 @@ func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string,
 			return nil, fmt.Errorf("version %d of the backup: %w", n, err)
 		}
 		v.Mount, v.Name, v.Type = "", "", ""
-		if size += v.EncodedSize(); size > maxRestored {
+		if key.Latest-n >= maxRestoredSums {
+			v.SecretSum = nil
+		}
+
+		withoutSum := *v
+		withoutSum.SecretSum = nil
+		size += withoutSum.EncodedSize()
+		if size > maxRestored {
 			return nil, importError("the backup has %d versions, and one write has room for %d of them; %s", key.Latest-key.MinAvailable+1, len(out.Versions), trimInVault)
 		}
 		out.Versions = append(out.Versions, *v)
@@ -131,6 +142,7 @@ func (s *session) restoreVersion(k *keystate.Key, n uint32, b *vaultBackup, blin
 	}
 	if k.Type == keystate.HMAC {
 		k.KeySize = uint32(len(plain))
+		v.SecretSum = secretSum(plain)
 	}
 	sum := sha256.New()
 	sum.Write([]byte("signet restored key v1\x00"))

@@ -21,6 +21,7 @@ type Generated struct {
 	KID    string // key ID: the RFC 7638 thumbprint, or 16 random bytes in base64url for a symmetric key
 
 	Fingerprint []byte // hash of an imported HMAC key; set only if Imported.Fingerprint requested it
+	SecretSum   []byte // keystate.KeyVersion.SecretSum of an imported HMAC key
 	Doubt       string // a warning if the bytes of an imported symmetric key do not look like a key
 }
 

@@ -124,16 +124,24 @@ func (s *session) adoptImported(v *keystate.KeyVersion, i *Imported) (*Generated
 	if err != nil || v.Type != keystate.HMAC {
 		return g, 0, err
 	}
+	g.SecretSum = secretSum(plain)
 	if i.Fingerprint {
-		// The fingerprint must not be the plain SHA-256 of the key, so add a prefix. HMAC replaces
-		// a long key with its hash, so anyone who knew the plain hash could compute valid MACs.
-		sum := sha256.New()
-		sum.Write([]byte("signet key fingerprint v1\x00"))
-		sum.Write(plain)
-		g.Fingerprint = sum.Sum(nil)
+		g.Fingerprint = secretFingerprint(plain)
 	}
 	return g, len(plain), nil
 }
+
+// secretFingerprint hashes an HMAC key with a prefix. HMAC replaces a long key with its hash, so anyone who knew the
+// plain SHA-256 could compute valid MACs.
+func secretFingerprint(secret []byte) []byte {
+	sum := sha256.New()
+	sum.Write([]byte("signet key fingerprint v1\x00"))
+	sum.Write(secret)
+	return sum.Sum(nil)
+}
+
+// secretSum is like secretFingerprint, but ignores final zero bytes. HMAC pads a key with them (RFC 2104, section 2).
+func secretSum(secret []byte) []byte { return secretFingerprint(bytes.TrimRight(secret, "\x00")) }
 
 // doubtKey returns a warning if the bytes of a symmetric key are text or an encoded key. They are not
 // refused, because another system may use them just so. For an HMAC key a passphrase is usual.

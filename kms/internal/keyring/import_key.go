@@ -128,7 +128,11 @@ func importRSA(t keystate.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key
 func importSymmetric(t keystate.KeyType, raw []byte, shortest int) (key.Key, error) {
 	size := symmetricBytes(t)
 	switch {
-	case t == keystate.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
+	case t == keystate.HMAC && len(raw) < shortest:
+		return nil, importError("it has %d bytes, and an hmac key must have %d to %d; to keep using this secret, "+
+			"pad it with zero bytes to %[2]d bytes (in the CLI, use --pad-secret), which doesn't change its HMACs, "+
+			"and rotate it soon, because a short secret is easier to guess", len(raw), shortest, MaxKeySize)
+	case t == keystate.HMAC && len(raw) > MaxKeySize:
 		return nil, importError("it has %d bytes, and an hmac key must have %d to %d%s", len(raw), shortest, MaxKeySize, mistakenSuffix(raw))
 	case t != keystate.HMAC && len(raw) != size:
 		return nil, importError("it has %d bytes, and a key of type %s has %d%s", len(raw), t, size, mistakenSuffix(raw))
