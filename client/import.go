@@ -50,6 +50,11 @@ func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 	if err != nil {
 		return wire.KeyImport{}, fmt.Errorf("wrap the key: %w", err)
 	}
+	if len(key) < subtle.MinWrapSize {
+		return wire.KeyImport{}, fmt.Errorf("wrap the key: it has %d bytes, and 16 to 8192 can be wrapped; "+
+			"if it is an HMAC secret, pad it with zero bytes to 64 bytes (in the CLI, use --pad-secret), "+
+			"which doesn't change its HMACs, and rotate it soon, because a short secret is easier to guess", len(key))
+	}
 	wrapped, err := cipher.Wrap(key)
 	if err != nil {
 		return wire.KeyImport{}, fmt.Errorf("wrap the key: it has %d bytes, and 16 to 8192 can be wrapped", len(key))
@@ -90,6 +95,12 @@ func (j JWT) Wrap(ctx context.Context, key []byte) (wire.KeyImport, error) {
 // req.PublicKey alone. It fails if the name is already in use.
 func (t Transit) ImportKey(ctx context.Context, name string, req wire.KeyImportRequest) (wire.KeyData, error) {
 	return t.writeKey(ctx, req, name, "import")
+}
+
+// ImportVersion adds or completes a version of an imported key. Unlike the shorter [Transit.ImportKeyVersion],
+// [Transit.ImportPublicKeyVersion], and [Transit.CompleteKeyVersion], it accepts every option, such as req.JWTKID.
+func (t Transit) ImportVersion(ctx context.Context, name string, req wire.KeyImportVersionRequest) (wire.KeyData, error) {
+	return t.writeKey(ctx, req, name, "import_version")
 }
 
 // ImportKeyVersion adds external key material as a new version of an imported key. The new version

@@ -39,6 +39,11 @@ type KeyImportRequest struct {
 	AutoRotatePeriod Duration `json:"auto_rotate_period,omitzero"`
 	// A public key in PEM. Without `ciphertext`, the version has no private key.
 	PublicKey String `json:"public_key,omitzero"`
+	// The `kid` of the JWTs that the key already signs, of up to 256 bytes of printable text. Reads return it as the
+	// version's `jwt_kid`. Symmetric and derived keys can't have one.
+	//
+	// A server before 0.7.0 ignores this field with a warning.
+	JWTKID String `json:"jwt_kid,omitzero"`
 }
 
 // KeyImportVersionRequest is the body of POST :mount/keys/:name/import_version. It needs either `ciphertext` or
@@ -48,4 +53,9 @@ type KeyImportVersionRequest struct {
 	// An existing version that has only a public key, if `ciphertext` contains its private key.
 	Version   Int    `json:"version,omitzero"`
 	PublicKey String `json:"public_key,omitzero"` // A public key in PEM. Without `ciphertext`, the version has no private key.
+	// The `kid` of the JWTs that the key already signs, of up to 256 bytes of printable text. It must differ from the
+	// `kid` and `jwt_kid` of the key's other versions. Symmetric and derived keys can't have one.
+	//
+	// A server before 0.7.0 ignores this field with a warning.
+	JWTKID String `json:"jwt_kid,omitzero"`
 }

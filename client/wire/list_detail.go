@@ -43,7 +43,8 @@ func (v KeyVersionSummary) MarshalJSONTo(enc *jsontext.Encoder) error {
 		KID          string    `json:"kid"`
 		State        string    `json:"state"`
 		PublicOnly   bool      `json:"public_only,omitzero"`
-	}{v.Name, v.CreationTime, v.KID, v.State, v.PublicOnly})
+		JWTKID       string    `json:"jwt_kid,omitzero"`
+	}{v.Name, v.CreationTime, v.KID, v.State, v.PublicOnly, v.JWTKID})
 }
 
 // UnmarshalJSON accepts an object or a Unix time.

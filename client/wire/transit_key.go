@@ -81,6 +81,9 @@ type KeyConfigRequest struct {
 	// How long a new version stays pending before it signs or encrypts. It can be up to 90 days, and 0 activates a new
 	// version immediately.
 	RotationLeadTime Duration `json:"rotation_lead_time,omitzero" widens:"never"`
+	// Report the signing version as `latest_version` to Vault's clients, such as cosign and Dex. They need this if
+	// the key has a rotation lead time. It affects only reads without query parameters.
+	LatestIsSigning Bool `json:"latest_is_signing,omitzero" widens:"never"`
 	KeyLabels
 }
 
@@ -128,8 +131,12 @@ type KeyData struct {
 	Type         string `json:"type"`                   // The type of the key, such as `ecdsa-p256`.
 	ParameterSet string `json:"parameter_set,omitzero"` // The parameter set of an `ml-dsa` key: 44, 65, or 87.
 	// The key's versions, by number. For a key with more than 100 versions, only the newest are included by default.
-	Keys          KeyVersions `json:"keys"`
-	LatestVersion int         `json:"latest_version"` // The number of the newest version.
+	Keys KeyVersions `json:"keys"`
+	// The number of the newest version. If `latest_is_signing` is set, a read without query parameters reports
+	// `default_version` here instead.
+	LatestVersion int `json:"latest_version"`
+	// Whether a read without query parameters reports the signing version as `latest_version`.
+	LatestIsSigning bool `json:"latest_is_signing,omitzero"`
 	// The version that signs and encrypts by default. Signet 0.4 omits this field.
 	DefaultVersion       int    `json:"default_version,omitzero"`
 	MinAvailableVersion  int    `json:"min_available_version"`  // The oldest version that hasn't been trimmed.
@@ -216,7 +223,8 @@ type KeyVersions map[string]KeyVersion
 type KeyVersion struct {
 	Name string // The curve or key type, such as `P-256`, `ed25519`, or `rsa-2048`.
 	// The public key in PEM, or the raw key in base64 for Ed25519 and ML-DSA. It is empty if you read a derived key
-	// without a context.
+	// without a context. A read without query parameters also leaves it and `certificate_chain` empty for a version
+	// that was marked as compromised.
 	PublicKey        string
 	CertificateChain string    // The certificate chain in PEM, or empty if the version has none.
 	CreationTime     time.Time // When the version was created.

@@ -51,11 +51,21 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		return out, err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo, Action: pass.Generate, Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
+
+	var before *keystate.Key
+	op := node.Operation{
+		Name:       operation,
+		Need:       policy.Update | policy.Sudo,
+		Action:     pass.Generate,
+		Key:        mount + "/" + name,
+		NoteResult: func(a *gate.Admission) { transit.NoteActivated(c, a, before) },
+	}
+	_, err = s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		iv, v, err := findCompromised(c, a, name, req)
 		if err != nil {
 			return nil, s.transit.AwaitIfBadTransition(ctx, c, err)
 		}
+		before = iv.key
 		cmd := &issuerstate.CompromiseVersion{Issuer: name, Number: v.Number}
 		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {
 			if cmd.Next, _, err = s.nextVersion(ctx, c, a, iv, iv.specOf(iv.current()), nil); err != nil {

@@ -83,6 +83,9 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if old == nil {
 		transit.WarnOfLostName(c, mount, name)
 	}
+	if req.Import != nil {
+		transit.WarnIfShared(c, mount, name)
+	}
 	info, err := writtenIssuer(c, name, result)
 	if first := c.EarlierResult(); err == nil && c.Replayed && first != nil && !maySeeIssuer(c) {
 		if info, err = asCreated(&req, info, first.Time); err != nil {

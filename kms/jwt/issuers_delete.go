@@ -84,6 +84,9 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 	if err != nil {
 		return wire.IssuerData{}, err
 	}
+	if i := c.View.Issuer(name); i != nil {
+		transit.WarnIfShared(c, i.Mount, name)
+	}
 	return writtenIssuer(c, name, result)
 }
 

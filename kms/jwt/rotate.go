@@ -84,6 +84,9 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		warnOfGeneratedKey(c, name)
 		warnOfImportedKID(c, name, i)
 		warnOfNextAlg(c, name)
+		if i != nil {
+			transit.WarnIfShared(c, mount, name)
+		}
 	}
 	return s.finishScheduleChange(c, name, err)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // RestoreOptions holds the options of RestoreBackup.
@@ -76,6 +77,7 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	if o.DryRun {
 		merged, changes := state.Merge(c.View.State, job.b.state, job.caller())
 		c.Warn(restoreAdvice(c.View.State, merged, job.b.state)...)
+		c.Warn(transit.SharedKeyWarnings(c, merged, "", "")...)
 		job.out.Changes = describeChanges(changes)
 		return job.out, s.node.Finish(c, a, nil)
 	}
@@ -244,6 +246,7 @@ func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	}
 	if err == nil {
 		c.Warn(restoreAdvice(c.View.State, done.State, j.b.state)...)
+		c.Warn(transit.SharedKeyWarnings(c, done.State, "", "")...)
 		c.Committed(done)
 		j.out.Generation = done.State.Generation
 		if restored, ok := done.Result.(*state.Restored); ok {

@@ -70,6 +70,9 @@ func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.Res
 		return nil, err
 	}
 	s.node.WakeScheduler()
+	if m := c.View.Mount(ref.Mount + "/"); m != nil {
+		transit.WarnIfShared(c, m.UUID, ref.Name)
+	}
 	n, _ := result.(int)
 	return &wire.RestoredKey{Mount: ref.Mount, Name: ref.Name, Versions: n}, nil
 }

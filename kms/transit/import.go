@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // withoutIssuer converts a transit key import to the IssuerImport that ImportVersion takes. The
@@ -107,11 +108,18 @@ func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ keystate
 			return nil, err
 		}
 	}
-	return &keystate.KeyVersion{
+	v := &keystate.KeyVersion{
 		Mount: at.Mount, Name: at.Name, Number: at.Number, Type: typ, State: keystate.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true, Fingerprint: g.Fingerprint,
-	}, nil
+	}
+	if storesSecretSums(c) {
+		v.SecretSum = g.SecretSum
+	}
+	return v, nil
 }
+
+// storesSecretSums reports whether every node knows KeyVersion.SecretSum. Until then, imports succeed without it.
+func storesSecretSums(c *node.Call) bool { return c.View.Membership.Level >= stored.Release07Level }
 
 // checkNotDuplicate returns errs.BadRequest if an existing version of the key has the same public
 // key. This prevents a compromised or destroyed version from being imported again under a new
@@ -159,6 +167,9 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		if err != nil {
 			return nil, err
 		}
+		if err := s.labelVersion(ctx, c, a, &k, v, req.JWTKID.Value); err != nil {
+			return nil, err
+		}
 		k.KeySize = uint32(size)
 		return &keystate.CreateKey{Key: k, Version: *v}, nil
 	})
@@ -166,6 +177,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		return KeyInfo{}, err
 	}
 	WarnOfLostName(c, mount, ref.Name)
+	WarnIfShared(c, mount, ref.Name)
 	return describeAfterWrite(c, ref, result)
 }
 
@@ -222,12 +234,22 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 			return nil, err
 		}
 		v, size, err := importMaterial(ctx, s, c, a, k, k.Latest+1, req.KeyImport, req.PublicKey.Value, completes)
+		if err == nil {
+			err = s.labelVersion(ctx, c, a, k, v, req.JWTKID.Value)
+		}
 		switch {
 		case err != nil:
 			return nil, err
 		case v.Number <= k.Latest:
 			a.Note("completed", "true")
-			return &keystate.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Sealed: v.Sealed}, nil
+			return &keystate.AmendVersion{
+				Mount:  k.Mount,
+				Name:   k.Name,
+				Number: v.Number,
+				Public: v.Public,
+				Sealed: v.Sealed,
+				JWTKID: v.JWTKID,
+			}, nil
 		case req.Version.Set:
 			return nil, errs.Errorf(errs.KeyRejected, "cannot import key, key pair does not match: this is not the private key of version %d", completes.Number)
 		}
@@ -239,5 +261,6 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 	if err != nil {
 		return KeyInfo{}, err
 	}
+	WarnIfShared(c, mount, ref.Name)
 	return describeAfterWrite(c, ref, result)
 }

@@ -102,6 +102,10 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 		seconds := int64(r.RotationLeadTime.Value / time.Second)
 		cmd.Lead, changed["rotation_lead_time"] = &seconds, fmt.Sprint(seconds)
 	}
+	if r.LatestIsSigning.Set {
+		cmd.LatestIsSigning = &r.LatestIsSigning.Value
+		changed["latest_is_signing"] = fmt.Sprint(r.LatestIsSigning.Value)
+	}
 	if err := changeLabels(cmd, &r.KeyLabels, changed); err != nil {
 		return nil, err
 	}

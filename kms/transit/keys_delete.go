@@ -92,6 +92,9 @@ func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (Ke
 	if err != nil {
 		return KeyInfo{}, err
 	}
+	if k, ok := result.(*keystate.Key); ok {
+		WarnIfShared(c, k.Mount, k.Name)
+	}
 	return describeAfterWrite(c, ref, result)
 }
 

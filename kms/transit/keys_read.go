@@ -24,6 +24,7 @@ type KeyInfo struct {
 
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
 	summary         bool // leave out public keys and certificates, as wire.KeySummary does
+	plain           bool // see VersionRange.Plain
 }
 
 // VersionRange selects the versions in a KeyInfo. The zero value selects all versions, or only the
@@ -35,6 +36,9 @@ type VersionRange struct {
 	// InUse omits versions below min_decryption_version, as Vault does. Those versions must no
 	// longer be trusted, and clients would publish them if they were in the response.
 	InUse bool
+	// Plain marks a read without query parameters, which is how Vault's clients read a key. It withholds the public
+	// keys of compromised versions, and applies the key's LatestIsSigning setting.
+	Plain bool
 	// Signer selects only the default version for signing and encryption.
 	Signer bool
 	// Context selects the public keys of a derived Ed25519 key, which has none without it.
@@ -147,11 +151,15 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		}
 		out = describeKey(c.View.State, k, r)
 		out.withVersionInfo = true
+		out.plain = r.Plain
 		warnOfContext(c, k, r.Context)
 		warnIgnored(c, k.Derived && !k.Type.Asymmetric() && len(r.Context.Bytes) > 0, "context", "a symmetric key has no public key to derive")
 		warnIgnored(c, r.Only != 0 && !export && (r.After != nil || r.Limit != 0), "after and limit", "version selects one version")
 		if r.Only == 0 && r.After == nil && (r.Limit == 0 || export) {
 			warnOmitted(c, out, r.first(k))
+		}
+		if r.Plain && k.LatestIsSigning {
+			out = withSigningVersion(c.View.State, out)
 		}
 		if export {
 			out = keepPublished(c, out, r)
@@ -162,6 +170,16 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		return nil
 	})
 	return out, err
+}
+
+// withSigningVersion adds the signing version if key lacks it. That happens if a key has so many versions that only
+// the newest are shown, and those are pending or canceled.
+func withSigningVersion(st *state.State, key KeyInfo) KeyInfo {
+	if len(key.Versions) > 0 && key.Versions[0].Number > key.SignerNumber() {
+		signing := describeKey(st, key.Key, VersionRange{Only: key.SignerNumber()})
+		key.Versions = slices.Concat(signing.Versions, key.Versions)
+	}
+	return key
 }
 
 // keepPublished filters shared secrets and the suspended, compromised and destroyed versions out of key.Versions. It

@@ -3,6 +3,7 @@ package transit
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -62,7 +63,13 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		s.node.Reject(c.Origin, c, errVersionByKID)
 		return KeyInfo{}, errVersionByKID
 	}
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/state", Need: StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
+
+	var before *keystate.Key
+	op := node.Operation{Name: "transit/keys/state", Need: StateCapability(&req)}
+	if req.State.Value == string(keystate.Compromised) {
+		op.NoteResult = func(a *gate.Admission) { NoteActivated(c, a, before) }
+	}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		if err := CheckStateRequest(&req, a); err != nil {
 			return nil, err
@@ -86,6 +93,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		if err != nil {
 			return nil, err
 		}
+		before = k
 		cmd, err := transitStateCommand(c, &req, a, k, v)
 		return cmd, s.AwaitIfBadTransition(ctx, c, err)
 	})
@@ -101,6 +109,22 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		}
 	}
 	return describeAfterWrite(c, ref, result)
+}
+
+// NoteActivated adds activated_version to the outcome record of a compromise, if the compromise made another version
+// sign. The argument before is the key as it was before the write, and the record must name the compromised version.
+func NoteActivated(c *node.Call, a *gate.Admission, before *keystate.Key) {
+	after := c.View.Key(before.Mount, before.Name)
+	if after == nil || after.SignerNumber() == before.SignerNumber() {
+		return
+	}
+
+	// The times differ if a concurrent command, such as the scheduler's, activated the version.
+	compromised := c.View.VersionOf(after, a.Record.KeyVersion)
+	signing := c.View.VersionOf(after, after.SignerNumber())
+	if compromised != nil && signing != nil && signing.Activated == compromised.Compromised {
+		a.Note("activated_version", fmt.Sprint(signing.Number))
+	}
 }
 
 // transitStateCommand is like StateCommand, but can also end a transit key's lead time.

@@ -38,6 +38,10 @@ func (k KeyInfo) data() *wire.KeyData {
 		DeletionAllowed: k.DeletionAllowed, Derived: k.Derived, ImportedKey: k.Imported,
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),
 		SupportsSigning: k.Type.Signs(), SupportsDerivation: k.Type.Derives(),
+		LatestIsSigning: k.LatestIsSigning,
+	}
+	if k.plain && k.LatestIsSigning {
+		d.LatestVersion = d.DefaultVersion
 	}
 	if k.Derived {
 		d.KDF, d.ConvergentEncryption = "hkdf_sha256", wire.BoolOf(k.Convergent)
@@ -82,7 +86,11 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 	}
 	out.Name = strings.Replace(string(v.Type), "ecdsa-p", "P-", 1) // Vault names the curve
 	out.KID, out.State, out.PublicOnly = v.TokenKID(), string(v.State), v.Imported && v.PublicOnly()
-	if k.summary {
+	out.JWTKID = v.JWTKID
+
+	// Vault's clients ignore the state, and trust every key that they find. A destroyed version keeps its timestamp.
+	leaked := v.State == keystate.Compromised || v.Compromised != 0
+	if k.summary || (k.plain && leaked) {
 		return out
 	}
 	out.CertificateChain = ChainPEM(v.Certificates)

@@ -54,6 +54,11 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 		if name := req.Name.Value; name != "" && name != b.Key.Name {
 			return nil, errs.Errorf(errs.BadRequest, "the key's new name belongs in the path, where policies see it: use restore/NAME")
 		}
+		if !storesSecretSums(c) {
+			for i := range b.Versions {
+				b.Versions[i].SecretSum = nil
+			}
+		}
 		dropped := dropBadChains(b)
 		if own = c.View.Key(m.UUID, b.Key.Name); own != nil {
 			a.Note("updated", "true")
@@ -70,6 +75,7 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 	}
 	if k, ok := result.(*keystate.Key); ok {
 		c.Warn(append(restoredKeyWarnings(k), warnings...)...)
+		WarnIfShared(c, k.Mount, k.Name)
 		if own == nil {
 			WarnOfLostName(c, k.Mount, k.Name)
 		}

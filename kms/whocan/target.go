@@ -92,6 +92,7 @@ func findTarget(ctx context.Context, c *node.Call, a *gate.Admission, req wire.A
 	for _, issuer := range jwt.IssuersEncryptingWith(c.View, k) {
 		t.caveat("the issuer " + issuer + " encrypts tokens with this key, and its callers aren't listed; look up that issuer too")
 	}
+	t.addSharedKeys(c.View.State, k.Mount, k.Name)
 	return t, transit.CheckUsable(k)
 }
 
@@ -150,6 +151,7 @@ func findIssuer(ctx context.Context, c *node.Call, a *gate.Admission, name, prof
 	}
 	a.Record.Profile = profile
 	t := issuerTarget(i, profiles)
+	t.addSharedKeys(c.View.State, i.Mount, i.Name)
 	t.addChildren(ctx, c.View.State, i, profile == "")
 	return t, nil
 }

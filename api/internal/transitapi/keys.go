@@ -48,6 +48,7 @@ func (q *versionsQuery) versions() (r transit.VersionRange, err error) {
 		r.After = &after
 	}
 	r.InUse, r.Context = r.Only == 0 && r.After == nil && r.Limit == 0, contextOf(q.Context)
+	r.Plain = r.InUse && len(r.Context.Bytes) == 0
 	return r, err
 }
 
@@ -77,6 +78,9 @@ func configKey(rq *rest.Request, in *wire.KeyConfigRequest, readOnly readback.Re
 	key, err := rq.Server.KMS.Transit.ConfigKey(rq.Context(), rq.Call, rq.KeyRef(), *in)
 	if err != nil {
 		return key, err
+	}
+	if key.LatestIsSigning {
+		delete(readOnly, "latest_version") // a plain read and a write may report different versions
 	}
 	if warning := readOnly.Warning(key); warning != "" {
 		rq.Warnings().Warn(warning)

@@ -83,7 +83,21 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 			})
 		}
 	}
+	for _, shared := range transit.SharedKeys(st) {
+		out.SharedKeys = append(out.SharedKeys, wire.SharedKey{
+			Keys:    describeCopies(st, shared.Keys),
+			Issuers: describeCopies(st, shared.Issuers),
+		})
+	}
 	return out
+}
+
+func describeCopies(st *state.State, versions []*keystate.KeyVersion) []wire.KeyCopy {
+	copies := make([]wire.KeyCopy, len(versions))
+	for i, v := range versions {
+		copies[i] = wire.KeyCopy{Name: st.Mounts().Label(v.Mount, v.Name), Version: int(v.Number)}
+	}
+	return copies
 }
 
 // displacedNames counts, by name, the keys that were moved, deleted or destroyed.

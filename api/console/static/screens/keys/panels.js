@@ -30,6 +30,7 @@ export function PublicKey({ info: key, versions }) {
           <${CopyButton} kind="small" text=${text}>Copy ${pem ? "PEM" : "base64"}<//>
           <${Button} kind="small" onClick=${save}>Download<//>
           ${entry.kid && html`<${CopyButton} kind="small" text=${entry.kid}>Copy key ID<//>`}
+          ${entry.jwt_kid && html`<${CopyButton} kind="small" text=${entry.jwt_kid}>Copy JWT key ID<//>`}
           ${entry.certificate_chain && html`
             <${CopyButton} kind="small" text=${entry.certificate_chain}>Copy certificate<//>`}
         </div>`}
@@ -62,6 +63,7 @@ export function KeyDetails({ info: key, mount, counts, onEdit }) {
       <${Facts} rows=${[
         ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", used],
         ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
+        ["JWT key ID", key.keys[key.default_version]?.jwt_kid],
       ]} />
     <//>`;
 }
