@@ -112,6 +112,7 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 		return wire.ForeignIssuerData{}, errs.IssuerNotFound
 	}
 	c.Warn(append(warnings, foreignWarnings(c, &f.Rules)...)...)
+	warnOfAuthMethods(c, f)
 	out := foreignData(f)
 	out.KeysError = keysError
 	return out, nil
