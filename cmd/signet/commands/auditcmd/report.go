@@ -29,6 +29,8 @@ type report struct {
 
 	ApprovalRules      []keyRule        `json:"approval_rules"`
 	ApprovedSignatures []*approvedTally `json:"approved_signatures"`
+
+	SharedKeys []wire.SharedKey `json:"shared_keys,omitzero"` // nil if the server is too old to report them
 }
 
 // callerTally counts one caller's requests of one kind.
@@ -47,7 +49,8 @@ func newReportCommand(c *cli.Env) *cobra.Command {
 which keys weren't used, and how many tokens and denied requests each caller
 had. It also lists the rotations that are overdue now, and the root tokens that
 exist now. For keys that need approval, it shows the rules and who approved
-whose signatures.
+whose signatures. If a transit key has the same private key as an issuer, the
+report lists it under "shared keys".
 
 Exits with 5 if records may be missing from the result. Requires read and sudo
 on sys/audit/count and sys/audit/inventory.`,
@@ -73,6 +76,7 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 		return nil, err
 	}
 	rep := &report{From: r.filter.From, To: cmp.Or(r.filter.To, inventory.Time), LateRotations: inventory.LateRotations, RootTokens: inventory.RootTokens}
+	rep.SharedKeys = inventory.SharedKeys
 	uses := keyUses{}
 	if err := r.countUses(ctx, rep, uses); err != nil {
 		return nil, err

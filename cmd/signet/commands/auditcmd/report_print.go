@@ -36,7 +36,7 @@ func (rep *report) sections() []section {
 	for _, text := range rep.Caveats {
 		logs.rows = append(logs.rows, cli.Row{"", "", "", text})
 	}
-	return []section{
+	sections := []section{
 		{"period", []cli.Row{{"from", "to", "finding"}, {rep.From, rep.To, verdict}}},
 		logs,
 		sectionOf("keys by use", cli.Row{"name", "requests", "items", "last", "operation"}, rep.KeysByUse, func(k *keyUse) cli.Row {
@@ -65,6 +65,26 @@ func (rep *report) sections() []section {
 		sectionOf("approved signatures", cli.Row{"name", "who", "approvers", "requests", "last"},
 			rep.ApprovedSignatures, (*approvedTally).row),
 	}
+	if len(rep.SharedKeys) > 0 {
+		sections = append(sections, sharedKeysSection(rep.SharedKeys))
+	}
+	return sections
+}
+
+// sharedKeysSection has a row for each version of a transit key that can sign an issuer's tokens.
+func sharedKeysSection(all []wire.SharedKey) section {
+	rows := []cli.Row{{"name", "finding"}}
+	for _, shared := range all {
+		var issuers []string
+		for _, issuer := range shared.Issuers {
+			issuers = append(issuers, fmt.Sprintf("issuer %s (version %d)", issuer.Name, issuer.Version))
+		}
+		for _, key := range shared.Keys {
+			finding := fmt.Sprintf("version %d bypasses the profiles of %s", key.Version, strings.Join(issuers, ", "))
+			rows = append(rows, cli.Row{key.Name, finding})
+		}
+	}
+	return section{"shared keys", rows}
 }
 
 func (r *run) printReport(rep *report) error {

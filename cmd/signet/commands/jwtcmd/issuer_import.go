@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
@@ -62,6 +63,8 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 			return nil, cli.Usage(cmd, "--kid requires --import")
 		case f.ttl.Set:
 			return nil, cli.Usage(cmd, "--token-ttl requires --import")
+		case cmd.Flags().Changed("pad-secret"):
+			return nil, cli.Usage(cmd, "--pad-secret requires --import")
 		case cmd.Flags().Changed("line-break"):
 			f.env.Note("warning: --line-break has no effect without --import")
 		}
@@ -78,6 +81,7 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 	if secret := strings.HasPrefix(target.Alg.Value, "HS"); target.Outbound.Value && !secret {
 		key, file, err = f.keys.WrapPartnerKey(ctx, j, f.file)
 	} else {
+		f.keys.ExpectHMAC(jose.Alg(target.Alg.Value).MinKeySize())
 		key, file.KID, err = f.keys.Wrap(ctx, j, f.file, secret)
 	}
 	if err != nil {

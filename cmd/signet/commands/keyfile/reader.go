@@ -33,20 +33,49 @@ func Symmetric(typ string) bool {
 type Reader struct {
 	env       *cli.Env
 	lineBreak string // --line-break: how to treat a secret's trailing newline; if empty, ask the user
+	pad       bool   // --pad-secret
+	minSecret int    // the minimum size of an HMAC secret in bytes, or 0 for other keys
 }
 
-// NewReader adds --line-break to cmd and returns a Reader that obeys it.
+// NewReader adds --line-break and --pad-secret to cmd and returns a Reader that obeys them.
 func NewReader(c *cli.Env, cmd *cobra.Command) *Reader {
 	r := &Reader{env: c}
 	cmd.Flags().Var(cli.ChoiceFlag{To: &r.lineBreak, Choices: []string{"keep", "drop"}}, "line-break",
 		"keep or drop a line break at the end of a secret; keep imports the file byte for byte (default: ask)")
+	cmd.Flags().BoolVar(&r.pad, "pad-secret", false,
+		"pad an HMAC secret that is too short with zero bytes, which doesn't change its HMACs")
 	return r
 }
 
-// NoteUnused warns if --line-break was given. Call it for a key that is not symmetric.
+// ExpectHMAC tells r that the key is an HMAC secret that needs at least minSize bytes.
+func (r *Reader) ExpectHMAC(minSize int) { r.minSecret = minSize }
+
+// padded applies --pad-secret. HMAC pads its key with zero bytes in the same way (RFC 2104, section 2). The result
+// may be a copy, which the caller must zero too.
+func (r *Reader) padded(secret []byte) []byte {
+	if !r.pad {
+		return secret
+	}
+	if len(secret) >= r.minSecret {
+		r.env.Note(padUnused)
+		return secret
+	}
+
+	r.env.Note("warning: padding doesn't make the secret harder to guess, so rotate it soon")
+	longer := make([]byte, r.minSecret)
+	copy(longer, secret)
+	return longer
+}
+
+const padUnused = "warning: --pad-secret has no effect: it applies only to an HMAC secret that is too short"
+
+// NoteUnused warns if --line-break or --pad-secret was given. Call it for a key that is not symmetric.
 func (r *Reader) NoteUnused() {
 	if r.lineBreak != "" {
 		r.env.Note("warning: --line-break has no effect: it applies only to symmetric keys")
+	}
+	if r.pad {
+		r.env.Note(padUnused)
 	}
 }
 
@@ -114,6 +143,10 @@ func (r *Reader) Wrap(ctx context.Context, to Wrapper, name string, raw bool) (w
 		return wire.KeyImport{}, "", err
 	}
 	defer clear(key)
+	if raw {
+		key = r.padded(key)
+		defer clear(key)
+	}
 	wrapped, err = to.Wrap(ctx, key)
 	return wrapped, kid, err
 }

@@ -170,7 +170,14 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 		if req == (wire.KeyConfigRequest{}) {
 			return wire.KeyData{}, cli.Usage(cmd, "give at least one setting to change")
 		}
-		return t.ConfigureKey(ctx, name, req)
+
+		key, err := t.ConfigureKey(ctx, name, req)
+		setsOnlyLeadTime := req.RotationLeadTime.Value > 0 && !req.LatestIsSigning.Set
+		if err == nil && setsOnlyLeadTime && key.SupportsSigning && !key.LatestIsSigning {
+			c.Note("if Vault clients such as cosign or Dex use this key, also set --latest-is-signing; " +
+				"without it, they choose the wrong public key while a version is pending")
+		}
+		return key, err
 	})
 }
 

@@ -1,6 +1,7 @@
 package transitcmd
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -24,9 +25,36 @@ With --public, FILE contains a public key in PEM format. That version can verify
 signatures, and with RSA, it can also encrypt. You can add its private key later
 with "signet key import-version".`
 
-// readPublicKey reads a PEM public key. It refuses other content, because the file is sent as it is.
-func readPublicKey(c *cli.Env, name string) (string, error) {
-	return c.ReadPEM(name, "PUBLIC KEY", "make one with: openssl pkey -pubout -in KEY; to import a private key, leave out --public")
+// minHMACSize is the minimum size of a key of type hmac, in bytes.
+const minHMACSize = 32
+
+// importFile is the content of an import's FILE argument. It has either a wrapped key or a public key.
+type importFile struct {
+	wrapped wire.KeyImport
+	public  wire.String
+	kid     string // the kid of an asymmetric JWK
+}
+
+func readImportFile(
+	ctx context.Context, c *cli.Env, t client.Transit, keys *keyfile.Reader, name, keyType string, public bool,
+) (importFile, error) {
+	if public {
+		keys.NoteUnused()
+		// ReadPEM rejects other content, which matters because the file is sent as it is.
+		text, err := c.ReadPEM(name, "PUBLIC KEY",
+			"make one with: openssl pkey -pubout -in KEY; to import a private key, leave out --public")
+		return importFile{public: wire.StringOf(text)}, err
+	}
+
+	if keyType == wire.KeyHMAC {
+		keys.ExpectHMAC(minHMACSize)
+	}
+	wrapped, kid, err := keys.Wrap(ctx, t, name, keyfile.Symmetric(keyType))
+	if err == nil && kid != "" && keyfile.Symmetric(keyType) {
+		c.Note("warning: the JWK's kid isn't kept, because a symmetric key can't have a jwt_kid")
+		kid = ""
+	}
+	return importFile{wrapped: wrapped, kid: kid}, err
 }
 
 func newKeyImportCommand(c *cli.Env) *cobra.Command {
@@ -38,6 +66,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 	var req wire.KeyImportRequest
 	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: keyTypes()}, "type", "type of the key (required)")
 	keys := keyfile.NewReader(c, cmd)
+	label := newImportLabel(c, cmd)
 	rotation := cmd.Flags().Bool("allow-rotation", false,
 		"allow the server to generate later versions; after the first rotation, you can't import any more versions")
 	public := cmd.Flags().Bool("public", false, "import only a public key")
@@ -48,21 +77,23 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		if req.Type == "" {
 			return cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
 		}
-		var err error
-		if *public {
-			keys.NoteUnused()
-			var text string
-			text, err = readPublicKey(c, args[1])
-			req.PublicKey = wire.StringOf(text)
-		} else {
-			req.KeyImport, _, err = keys.Wrap(ctx, t, args[1], keyfile.Symmetric(req.Type))
-		}
+
+		file, err := readImportFile(ctx, c, t, keys, args[1], req.Type, *public)
 		if err != nil {
 			return err
 		}
+		req.KeyImport = file.wrapped
+		req.PublicKey = file.public
 		req.AllowRotation = wire.BoolOf(*rotation)
-		key, err := t.ImportKey(ctx, args[0], req)
+
+		key, err := label.send(file.kid, func(kid wire.String) (wire.KeyData, error) {
+			req.JWTKID = kid
+			return t.ImportKey(ctx, args[0], req)
+		})
 		if err != nil {
+			return err
+		}
+		if err := label.confirm(ctx, t, key, key.LatestVersion); err != nil {
 			return err
 		}
 		if !*public {
@@ -85,6 +116,7 @@ version, or to the one in --key-version.
 		Example: "  signet key import-version web next.pem",
 	}
 	keys := keyfile.NewReader(c, cmd)
+	label := newImportLabel(c, cmd)
 	public := cmd.Flags().Bool("public", false, "import only a public key")
 	version := cmd.Flags().Int("key-version", 0, "add the private key to version `N`, which has only a public key")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
@@ -93,40 +125,40 @@ version, or to the one in --key-version.
 			return cli.Usage(cmd, "--key-version must be positive")
 		case completes && *public:
 			return cli.Usage(cmd, "--key-version takes a private key, and cannot be used with --public")
-		case *public:
-			keys.NoteUnused()
-			return importPublicVersion(ctx, c, t, args[0], args[1])
 		}
-		old, err := t.ReadKey(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		wrapped, _, err := keys.Wrap(ctx, t, args[1], keyfile.Symmetric(old.Type))
-		if err != nil {
-			return err
-		}
-		var key wire.KeyData
+
+		var req wire.KeyImportVersionRequest
 		if *version != 0 {
-			key, err = t.CompleteKeyVersion(ctx, args[0], *version, wrapped)
-		} else {
-			key, err = t.ImportKeyVersion(ctx, args[0], wrapped)
+			req.Version = wire.IntOf(*version)
 		}
+		var old wire.KeyData
+		var err error
+		if !*public { // the key's type decides how to read a private key
+			old, err = t.ReadKey(ctx, args[0])
+			if err != nil {
+				return err
+			}
+		}
+		file, err := readImportFile(ctx, c, t, keys, args[1], old.Type, *public)
 		if err != nil {
 			return err
 		}
-		keyfile.NoteImported(c, args[1])
+		req.KeyImport = file.wrapped
+		req.PublicKey = file.public
+
+		key, err := label.send(file.kid, func(kid wire.String) (wire.KeyData, error) {
+			req.JWTKID = kid
+			return t.ImportVersion(ctx, args[0], req)
+		})
+		if err != nil {
+			return err
+		}
+		if err := label.confirm(ctx, t, key, cmp.Or(*version, key.LatestVersion)); err != nil {
+			return err
+		}
+		if !*public {
+			keyfile.NoteImported(c, args[1])
+		}
 		return c.Print(key, keyTable(key))
 	})
-}
-
-func importPublicVersion(ctx context.Context, c *cli.Env, t client.Transit, name, file string) error {
-	text, err := readPublicKey(c, file)
-	if err != nil {
-		return err
-	}
-	key, err := t.ImportPublicKeyVersion(ctx, name, text)
-	if err != nil {
-		return err
-	}
-	return c.Print(key, keyTable(key))
 }

@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"maps"
 	"strconv"
@@ -109,60 +108,89 @@ func merged[M ~map[string]V, V any](earlier, page M) M {
 type publicKey struct {
 	Version   int    `json:"version"`
 	KID       string `json:"kid"`
+	JWTKID    string `json:"jwt_kid,omitzero"`
 	PublicKey string `json:"public_key"` // PEM-encoded SubjectPublicKeyInfo, whatever the key type, or the OpenSSH form
 }
 
 func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name string, opts client.SignerOptions, openSSH bool) error {
-	var out publicKey
-	signer, err := t.Signer(ctx, name, opts)
-	if err == nil {
-		out.Version, out.KID = signer.Version(), signer.KeyID()
-		out.PublicKey, err = spkiPEM(signer.Public())
-	} else if errors.Is(err, client.ErrNotASigningKey) {
-		out, err = withoutSigner(ctx, t, name, opts.Version, err)
+	key, version, err := readOneVersion(ctx, t, name, opts)
+	if err != nil {
+		return err
 	}
+
+	v := key.Keys[strconv.Itoa(version)]
+	switch {
+	case !key.SupportsSigning:
+		return fmt.Errorf("the key %s is of type %s, which is symmetric: it has no public key and cannot sign", name, key.FullType())
+	case key.Derived && opts.Context == "":
+		return fmt.Errorf("%s: %w: it is derived, and has a public key only for a context", name, client.ErrNotASigningKey)
+	case v.PublicKey == "":
+		return fmt.Errorf("%s version %d: %w", name, version, client.ErrNotASigningKey)
+	}
+
+	out := publicKey{Version: version, KID: v.KID, JWTKID: v.JWTKID}
+	out.PublicKey, err = publicPEM(v)
 	if err == nil && openSSH {
 		out.PublicKey, err = authorizedKey(out.PublicKey, name)
 	}
 	if err != nil {
 		return err
 	}
-	if opts.Context != "" {
-		if key, err := t.ReadKeyVersion(ctx, name, out.Version); err == nil && !key.Derived {
-			c.Note("warning: --context has no effect: the key is not derived")
-		}
+
+	if opts.Context != "" && !key.Derived {
+		c.Note("warning: --context has no effect: the key is not derived")
+	}
+	if v.State == wire.StateCompromised {
+		c.Note(fmt.Sprintf("warning: version %d is compromised, so don't trust its signatures", version))
 	}
 	return c.Print(out, verbatim(out.PublicKey))
 }
 
-// withoutSigner returns the public key of a version that has no private key. For a symmetric key it
-// says that there is none, and for any other it returns noSigner.
-func withoutSigner(ctx context.Context, t client.Transit, name string, version int, noSigner error) (publicKey, error) {
-	key, err := t.ReadKeyNewest(ctx, name, 2) // the default version is the latest, or the one before a pending one
-	if err == nil && version != 0 {
-		key, err = t.ReadKeyVersion(ctx, name, version)
-	}
-	version = cmp.Or(version, key.DefaultVersion)
-	v := key.Keys[strconv.Itoa(version)]
-	switch {
-	case err == nil && !key.SupportsSigning:
-		return publicKey{}, fmt.Errorf("the key %s is of type %s, which is symmetric: it has no public key and cannot sign", name, key.FullType())
-	case err != nil || !v.PublicOnly:
-		return publicKey{}, noSigner
-	}
-	out := publicKey{version, v.KID, v.PublicKey}
-	raw, notRaw := base64.StdEncoding.DecodeString(v.PublicKey)
-	if notRaw != nil { // it is PEM already
-		return out, nil
-	}
-	var public crypto.PublicKey = ed25519.PublicKey(raw)
-	if key.Type != wire.KeyEd25519 {
-		if public, err = mldsakey.NewPublicKey(mldsakey.Parameters(strings.ToUpper(key.FullType())), raw); err != nil {
-			return publicKey{}, err
+// readOneVersion reads a key with the version that opts selects, and returns that version's number.
+func readOneVersion(ctx context.Context, t client.Transit, name string, opts client.SignerOptions) (key wire.KeyData, version int, err error) {
+	version = opts.Version
+	if version == 0 {
+		key, err = t.ReadKey(ctx, name)
+		if err != nil {
+			return key, 0, err
+		}
+		version = cmp.Or(key.DefaultVersion, key.LatestVersion)
+		if key.Keys[strconv.Itoa(version)].State == wire.StatePending { // release 0.4 reports no default version
+			version--
 		}
 	}
-	out.PublicKey, err = spkiPEM(public)
-	return out, err
+
+	if _, listed := key.Keys[strconv.Itoa(version)]; !listed {
+		key, err = t.ReadKeyVersion(ctx, name, version)
+	}
+	if err == nil && key.Derived && key.SupportsSigning && opts.Context != "" {
+		key, err = t.ReadDerivedKey(ctx, name, []byte(opts.Context), version)
+	}
+	return key, version, err
+}
+
+// publicPEM returns a version's public key in PEM. The API returns Ed25519 and ML-DSA keys as raw bytes in base64.
+func publicPEM(v wire.KeyVersion) (string, error) {
+	if block, _ := pem.Decode([]byte(v.PublicKey)); block != nil {
+		public, err := x509.ParsePKIXPublicKey(block.Bytes)
+		if err != nil {
+			return "", err
+		}
+		return spkiPEM(public)
+	}
+
+	raw, err := base64.StdEncoding.DecodeString(v.PublicKey)
+	if err != nil {
+		return "", fmt.Errorf("decode the public key: %w", err)
+	}
+	if v.Name == wire.KeyEd25519 {
+		return spkiPEM(ed25519.PublicKey(raw))
+	}
+	public, err := mldsakey.NewPublicKey(mldsakey.Parameters(strings.ToUpper(v.Name)), raw)
+	if err != nil {
+		return "", err
+	}
+	return spkiPEM(public)
 }
 
 // authorizedKey converts a public key from PEM to a line of an authorized_keys file.

@@ -36,6 +36,9 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 				rows = append(rows, cli.Row{label[0], label[1]})
 			}
 		}
+		if key.LatestIsSigning {
+			rows = append(rows, cli.Row{"latest is signing", true})
+		}
 		if key.Derived {
 			rows = append(rows, cli.Row{"derived", true}, cli.Row{"convergent", key.ConvergentEncryption.Value})
 		}
@@ -80,6 +83,10 @@ func versionRows(key wire.KeyData) []cli.Row {
 		}
 		return strings.Compare(a, b)
 	})
+	labeled := slices.ContainsFunc(names, func(name string) bool { return key.Keys[name].JWTKID != "" })
+	if labeled {
+		rows[0] = append(rows[0], "JWT KID")
+	}
 	for _, name := range names {
 		v := key.Keys[name]
 		if v.State == "" { // symmetric keys report their states in VersionStates, which omits active versions
@@ -92,6 +99,9 @@ func versionRows(key wire.KeyData) []cli.Row {
 			v.State += ", public key only"
 		}
 		row := cli.Row{name, v.CreationTime, v.State, v.KID}
+		if labeled {
+			row = append(row, v.JWTKID)
+		}
 		if counted := encryptions(key.VersionInfo[name]); counted != "" {
 			row = append(row, counted)
 		}
