@@ -124,6 +124,8 @@ type AuditInventory struct {
 	RootTokens    []AuditRootToken    `json:"root_tokens"`    // The root tokens that are still valid.
 	// The tokens that are searching the audit log on the node that responded, with the most requests first.
 	Searches []AuditSearcher `json:"searches"`
+	// The private keys that are both a transit key and an issuer's key. Releases before 0.7.0 omit this field.
+	SharedKeys []SharedKey `json:"shared_keys"`
 }
 
 // AuditSearcher is a token that is currently searching, counting, or following the audit log. The requests of a console

@@ -149,6 +149,7 @@ func (s *Service) Undelete(ctx context.Context, c *node.Call, accessor string, r
 	})
 	if err == nil && m != nil { // m is nil for a repeated request
 		c.WarnMinor(slices.Concat(limits, strandedKeys(c.View.State, m))...)
+		c.WarnAs(errs.NeedsAction, transit.SharedKeyWarnings(c, c.View.State, m.UUID, "")...)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -88,6 +89,7 @@ func (x *Method) WriteConfig(ctx context.Context, c *node.Call, rest, operation 
 		}
 		warnIfApproversLockedOut(c, m, &config, "", nil)
 		end := old != nil && narrowsTrust(old.JWT, config.JWT) && endsUnproven(c, m, "")
+		jwt.WarnOfForeignIssuer(c, &config)
 		return &authstate.PutExternalConfig{Config: config, Basis: stored.BasedOn(old), EndUnproven: end}, nil
 	})
 	return err

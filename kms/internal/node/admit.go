@@ -22,6 +22,10 @@ type Operation struct {
 	FindKey func() string       // returns the key ID to use instead of Key, or "" if no key is used
 	Further func() []gate.Right // returns actions on other keys that the operation also needs
 
+	// NoteResult, if set, runs in Write after the commit, and adds what the command did to the outcome record.
+	// Call.View then includes the write.
+	NoteResult func(a *gate.Admission)
+
 	// Then, if set, runs in Write between the commit and the outcome record, and its error is the
 	// write's. It is for a response that uses a key, which is withheld unless the record is durable.
 	Then func(a *gate.Admission, result any) error

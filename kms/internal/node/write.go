@@ -99,6 +99,9 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	}
 	if err == nil {
 		c.Committed(done)
+		if op.NoteResult != nil {
+			op.NoteResult(a)
+		}
 		if op.Then != nil {
 			err = translate.Error(op.Then(a, done.Result))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
 	"github.com/signet-kms/signet/kms/profile"
 )
 
@@ -89,6 +90,12 @@ func readKey(c *cluster, o *object) (settings, error) {
 }
 
 func writeKey(c *cluster, ch *change, body settings) error {
+	setsLeadTime := body.number("rotation_lead_time") > 0
+	if setsLeadTime && isZero(ch.settings["latest_is_signing"]) && !keyfile.Symmetric(ch.settings.text("type")) {
+		ch.warnings = append(ch.warnings, "if Vault clients such as cosign or Dex use this key, also set "+
+			"latest_is_signing; without it, they choose the wrong public key while a version is pending")
+	}
+
 	create := body.pick(ch.kind.fixed...)
 	if ch.old != nil {
 		create = nil
