@@ -13,7 +13,7 @@ import (
 // An index file has a head, a table of members, the CRC-32 of both, and the members' Bloom filters.
 // Numbers are little-endian, of 8 bytes.
 const (
-	indexMagic = "signetx4" // an index of another format is rebuilt
+	indexMagic = "signetx5" // an index of another format is rebuilt
 	indexHead  = 4 * 8      // magic, fingerprint of the compressed file, number of members
 	indexRow   = 9 * 8
 	maxMembers = 1 << 18 // bounds the memory that a damaged head can ask for

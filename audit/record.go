@@ -24,12 +24,19 @@ const (
 // The record types. Package jsonl documents their fields and their encoding.
 //
 // Records are not encrypted. Never put a token, share, key, plaintext, header or body in one;
-// record its hash from Log.Hash instead.
+// record its hash from Log.Hash instead. The only headers that are recorded are those of a Trace.
 type (
 	Record   = jsonl.Record   // one line of the audit log
 	Parsed   = jsonl.Parsed   // a Record that was read back
 	ItemHash = jsonl.ItemHash // the audit data for one batch item
 	Claim    = jsonl.Claim    // one claim of a JWT
+	Trace    = jsonl.Trace    // the IDs that a caller attached to its request
+)
+
+// The entries of Record.Fields in which a parsed record has its Trace.
+const (
+	FieldTraceID       = jsonl.FieldTraceID
+	FieldCorrelationID = jsonl.FieldCorrelationID
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/audit/internal/jsonl"
 )
 
-// Term is an indexed value: a record's type, request ID, OperationName, accessor, display name,
+// Term is an indexed value: a record's type, request ID, Trace, OperationName, accessor, display name,
 // application, Address, KeyName, issuer, kid, Encryption key or kid, outcome or summary name, or a
 // jti, code, hash or claim value of a record or of its items. An alarm has those of WithSample.
 type Term struct {
@@ -36,7 +36,7 @@ func appendTerms(hashes []uint64, r *Record) []uint64 {
 	add(r.Claims, r.Type, r.RequestID, r.OperationName(), r.Accessor, r.DisplayName, r.Application, r.KeyName(), r.Issuer,
 		r.KID, r.Outcome, r.JTI, r.Code, r.Input, r.Output)
 	key, kid, _ := r.Encryption()
-	add(nil, key, kid)
+	add(nil, key, kid, r.Fields[FieldTraceID], r.Fields[FieldCorrelationID])
 	if r.Remote != "" {
 		add(nil, r.Address().String())
 	}

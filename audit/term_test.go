@@ -16,6 +16,8 @@ func TestIndexMagicChangesWithTheTerms(t *testing.T) {
 		fields[name] = "fields." + name
 	}
 	fields["remote"] = "192.0.2.2"
+	fields[FieldTraceID] = "trace"
+	fields[FieldCorrelationID] = "correlation"
 	var sum []byte
 	for _, r := range []*Record{
 		{
@@ -33,7 +35,7 @@ func TestIndexMagicChangesWithTheTerms(t *testing.T) {
 			sum = binary.LittleEndian.AppendUint64(sum, hash)
 		}
 	}
-	const want = "signetx4 a6a7f1d8"
+	const want = "signetx5 70a5f694"
 	if got := fmt.Sprintf("%s %08x", indexMagic, crc32.ChecksumIEEE(sum)); got != want {
 		t.Errorf("got %s, want %s: if the terms have changed, change indexMagic too", got, want)
 	}

@@ -36,6 +36,10 @@ type Filter struct {
 	Kind        string   `json:"kind,omitempty"`   // one of Kinds
 	Texts       []string `json:"texts,omitempty"`  // each is a part of some value, in any case
 
+	// TraceID and CorrelationID are the parts of an audit.Trace.
+	TraceID       string `json:"trace_id,omitempty"`
+	CorrelationID string `json:"correlation_id,omitempty"`
+
 	// WhoRoles are roles, as in Fields["role"], whose logins also meet Who. A login has no caller yet.
 	WhoRoles []string `json:"who_roles,omitempty"`
 

@@ -92,6 +92,8 @@ func (m *matcher) terms() (all [][]audit.Term) {
 	}
 	anyOf(audit.Term{Field: "request_id", Value: m.RequestID})
 	anyOf(audit.Term{Field: "jti", Value: m.JTI})
+	anyOf(audit.Term{Field: audit.FieldTraceID, Value: m.TraceID})
+	anyOf(audit.Term{Field: audit.FieldCorrelationID, Value: m.CorrelationID})
 	var hashes []audit.Term
 	for _, h := range m.Hashes {
 		hashes = append(hashes, audit.Term{Value: h})
@@ -200,10 +202,14 @@ func is[T comparable](wanted, value T) bool {
 // matchesRequest checks the fields that all items of a batch share.
 func (m *matcher) matchesRequest(r *audit.Record) bool {
 	return is(m.RequestID, r.RequestID) && is(m.Accessor, r.Accessor) && is(m.Application, r.Application) &&
-		m.matchesWho(r) && m.matchesOperation(r) && m.matchesMount(r) &&
+		m.matchesWho(r) && m.matchesOperation(r) && m.matchesMount(r) && m.matchesTrace(r) &&
 		(m.From.IsZero() || !r.Time.Before(m.From)) && (m.To.IsZero() || r.Time.Before(m.To)) &&
 		(m.Address == "" || m.network.Contains(r.Address())) &&
 		(m.Kind == "" || hasKind(r, m.Kind)) && !(m.SkipReads && isRoutine(r))
+}
+
+func (m *matcher) matchesTrace(r *audit.Record) bool {
+	return is(m.TraceID, r.Fields[audit.FieldTraceID]) && is(m.CorrelationID, r.Fields[audit.FieldCorrelationID])
 }
 
 func (m *matcher) matchesWho(r *audit.Record) bool {

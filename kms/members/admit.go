@@ -92,7 +92,8 @@ func (s *Service) relayAdmit(ctx context.Context, o node.Origin, leader string, 
 	if err := json.Unmarshal(b, out); err != nil {
 		return nil, errs.OutcomeUnknown
 	}
-	s.audit.AppendLate(&audit.Record{Type: audit.TypeNode, RequestID: o.RequestID, Operation: "sys/storage/raft/admit", Method: o.Method, Path: o.Path, Remote: o.Remote,
+	s.audit.AppendLate(&audit.Record{Type: audit.TypeNode, RequestID: o.RequestID, Trace: o.Trace,
+		Operation: "sys/storage/raft/admit", Method: o.Method, Path: o.Path, Remote: o.Remote,
 		Outcome: audit.OutcomeOK, Fields: map[string]string{"node_id": req.NodeID, "relayed_to": leader}})
 	return out, nil
 }

@@ -87,7 +87,8 @@ func (s *Service) reserveBlock(c *node.Call, v *keystate.KeyVersion, count uint6
 	defer cancel()
 	id := random.ProposalID()
 	rec := audit.Record{
-		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "transit/reserve-encryptions", Key: gate.Scrub(v.Name),
+		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
+		Operation: "transit/reserve-encryptions", Key: gate.Scrub(v.Name),
 		KeyVersion: v.Number, KID: v.KID, Proposal: hex.EncodeToString(id), Fields: map[string]string{"count": fmt.Sprint(count), "mount": c.View.Mounts().Find(v.Mount).Name()},
 	}
 	if err := s.audit.Append(&rec); err != nil {

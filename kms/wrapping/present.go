@@ -61,7 +61,10 @@ func (s *Service) admitHolder(c *node.Call, operation string, token credential.T
 		s.node.Reject(c.Origin, c, errEmpty)
 		return errEmpty
 	}
-	rec := &audit.Record{Type: audit.TypeRequest, RequestID: c.RecordID(), Operation: operation, Method: c.Method, Path: c.Path, Remote: c.Remote}
+	rec := &audit.Record{
+		Type: audit.TypeRequest, RequestID: c.RecordID(), Trace: c.Trace,
+		Operation: operation, Method: c.Method, Path: c.Path, Remote: c.Remote,
+	}
 	e, err := find(c, token, rec)
 	if err == nil {
 		c.Caller = policy.Caller{HasToken: true, Accessor: e.Accessor(), DisplayName: holderName, Remote: c.Remote, Endpoint: c.Path}
@@ -93,7 +96,8 @@ func (s *Service) lostRace(c *node.Call, operation string, token credential.Toke
 		cause = causeExpired
 	}
 	s.node.Audit.AppendLate(&audit.Record{
-		Type: audit.TypeRequest, RequestID: c.RecordID(), Operation: operation, Method: c.Method, Path: c.Path, Remote: c.Remote,
+		Type: audit.TypeRequest, RequestID: c.RecordID(), Trace: c.Trace,
+		Operation: operation, Method: c.Method, Path: c.Path, Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
 		Outcome: audit.OutcomeRefused, Code: errs.Code(err),
 		Fields: map[string]string{"wrapping_accessor": wrapped.AccessorOf(token.Hash()), "cause": cause},

@@ -181,7 +181,8 @@ func (s *Service) WrapResponse(ctx context.Context, c *node.Call, r *Response) (
 func commit(ctx context.Context, s *Service, c *node.Call, cmd *state.PutWrapped) error {
 	id, began := random.ProposalID(), time.Now()
 	rec := audit.Record{
-		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: opWrap, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
+		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
+		Operation: opWrap, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application, Policies: c.Caller.Policies,
 		Proposal: hex.EncodeToString(id),
 	}

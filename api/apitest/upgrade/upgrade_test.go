@@ -33,6 +33,20 @@ func wrappingDuringUpgrade(t *testing.T, upgraded *apitest.Node) {
 	refused("sys/policies/acl/wrapped", object{"policy": `path "a" { min_wrapping_ttl = 1 }`})
 }
 
+// tracesDuringUpgrade checks that old nodes answer a search that is itself traced, and that a search by trace reports
+// them as missing.
+func tracesDuringUpgrade(t *testing.T, upgraded *apitest.Node) {
+	t.Helper()
+	apitest.Eventually(t, "a traced search covers all nodes", func() bool {
+		r := upgraded.Do("GET", "sys/audit/search?operation=sys/init", upgraded.Root(), nil, wire.HeaderCorrelationID, "job")
+		return r.Status == 200 && r.At("data", "incomplete") != true
+	})
+
+	if _, covered := fixture.SearchedIDs(t, client.AuditFilter{CorrelationID: "job"}, upgraded); !covered.Incomplete {
+		t.Errorf("a search by correlation ID claims to cover the old nodes: %+v", covered)
+	}
+}
+
 // A cluster at feature level 6 is upgraded node by node, under load. Every write that both builds
 // support must succeed, an audit search must cover all nodes from either side, and all nodes must keep
 // identical state.
@@ -54,6 +68,7 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 		if i < 2 {
 			w.under(c.Nodes[1]) // it leads once before its upgrade, and once after
 			logins.during(n)
+			tracesDuringUpgrade(t, n)
 		}
 		for _, asked := range c.Nodes {
 			if ids, covered := fixture.SearchedIDs(t, client.AuditFilter{Operation: "sys/init"}, asked); len(ids) == 0 || covered.Incomplete {

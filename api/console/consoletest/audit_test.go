@@ -259,6 +259,19 @@ func TestAuditExplorer(t *testing.T) {
 	p.Await("must be one of ok, refused")
 }
 
+func TestAuditFindsATrace(t *testing.T) {
+	t.Parallel()
+	const traceID = "7d1c09e2b6a84f53a0c4e81f92d7b365"
+	n := apitest.Dev(t)
+	n.Do("GET", "sys/mounts", n.Root(), nil, "Traceparent", "00-"+traceID+"-51e8a3c07b9d2f46-01", "X-Correlation-Id", "<b>7")
+
+	p := logIn(t, n, n.Root(), "#/audit?trace_id="+traceID)
+	p.auditShows("1 request in the whole log", "1 row.")
+	p.Press("j", "Enter")
+	p.Await("<b>7", "Signet doesn't verify them")
+	p.Until(`document.querySelector("[aria-label='Only correlation_id <b>7']")`)
+}
+
 func TestAuditPeriods(t *testing.T) {
 	t.Parallel()
 	p := open(t, apitest.New(t), "#/login")

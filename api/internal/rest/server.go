@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/members"
 )
@@ -102,6 +103,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recoverPanic()
 	rq := &Request{Server: s, W: w, HTTP: r, Origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r)}}
 	rq.Origin.Recorded = &rq.recorded
+	rq.Origin.SetTrace(r.Header[wire.HeaderTraceparent], r.Header[wire.HeaderCorrelationID])
 	unlocated := rq.locateClient()
 	defer rq.drain()
 	h := w.Header()

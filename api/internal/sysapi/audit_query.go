@@ -23,6 +23,11 @@ type (
 		Node        rest.Param `json:"node"`        // The nodes to ask, separated by commas. The default is all nodes.
 		After       rest.Param `json:"after"`       // The cursor from the previous response, to continue after it.
 
+		// The trace ID that the caller sent in `traceparent`, or the whole value of that header.
+		TraceID rest.Param `json:"trace_id"`
+		// The ID that the caller sent in `X-Correlation-Id`.
+		CorrelationID rest.Param `json:"correlation_id"`
+
 		KeyVersion rest.Param `json:"key_version" type:"integer"` // The number of one key version.
 		// The kind of request.
 		Kind rest.Param `json:"kind" enum:"use login read change node"`
@@ -43,8 +48,9 @@ type (
 	}
 	auditSearchQuery struct {
 		auditFilter
-		Order rest.Param `json:"order" default:"newest" enum:"newest oldest"` // Which records come first.
-		Limit rest.Param `json:"limit" type:"integer" default:"100"`          // The size of a page, at most 1,000 records.
+		// Which records come first. The default is `newest`, or `oldest` with `follow`.
+		Order rest.Param `json:"order" enum:"newest oldest"`
+		Limit rest.Param `json:"limit" type:"integer" default:"100"` // The size of a page, at most 1,000 records.
 		// Return new records, oldest first. Send the previous response's `tail` as `after`. You can't combine this with
 		// `order=newest`, `to`, `from_seq`, or `to_seq`.
 		Follow rest.Param `json:"follow" type:"boolean"`

@@ -1,6 +1,7 @@
 package jsonl
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -103,7 +104,7 @@ func appendFields(b []byte, r *Record, node string, truncated bool) []byte {
 	b = appendText(b, `,"proposal":`, r.Proposal)
 	b = appendInt(b, `,"count":`, r.Count)
 	b = appendTrue(b, `,"late":true`, r.Late)
-	b = appendMap(b, r.Fields)
+	b = appendTracedMap(b, r.Fields, r.Trace)
 	b = appendTrue(b, `,"truncated":true`, truncated)
 	return append(b, '}', '\n')
 }
@@ -177,6 +178,19 @@ func appendClaims(b []byte, claims []Claim) []byte {
 		sep = ','
 	}
 	return append(b, '}')
+}
+
+// appendTracedMap is like appendMap, but includes the IDs of trace, which may be nil. It doesn't change m, because
+// several records may share it.
+func appendTracedMap(b []byte, m map[string]string, trace *Trace) []byte {
+	if trace == nil {
+		return appendMap(b, m)
+	}
+
+	all := map[string]string{}
+	maps.Copy(all, m)
+	trace.addTo(all)
+	return appendMap(b, all)
 }
 
 // appendMap appends m as a JSON object with sorted keys. The keys must be valid UTF-8; see

@@ -60,6 +60,9 @@ func TestEveryFieldIsWritten(t *testing.T) {
 		if name == "Seq" || name == "Time" || name == "Node" {
 			continue // the log sets these fields itself
 		}
+		if name == "Trace" {
+			continue // it is read back in Fields; see TestTraceIsWrittenAsFields
+		}
 		var r Record
 		reflect.ValueOf(&r).Elem().Field(i).Set(from.Field(i))
 		if reflect.ValueOf(r).Field(i).IsZero() {
@@ -225,6 +228,7 @@ func TestTruncationKeepsFirstClaims(t *testing.T) {
 func TestChunkFits(t *testing.T) {
 	t.Parallel()
 	r := full()
+	r.Trace = &Trace{ID: strings.Repeat("f", 32), CorrelationID: strings.Repeat("\x7f", 256)}
 	r.Hashes = make([]ItemHash, ChunkItems)
 	for i := range r.Hashes {
 		h := "hmac-sha256:" + strings.Repeat("f", 64)

@@ -68,6 +68,9 @@ type Record struct {
 	Count    int64             // number of events in a summary
 	Late     bool              // true if writing the record was delayed; Time is still that of the event
 	Fields   map[string]string // additional operation-specific values
+
+	// Trace is nil unless the caller sent one. It is written as part of Fields, which is where a parsed record has it.
+	Trace *Trace
 }
 
 // ItemHash is the audit data for one batch item.

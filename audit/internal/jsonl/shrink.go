@@ -34,6 +34,9 @@ func shrink(r *Record, limit int) (*Record, bool) {
 		out.Hashes = append(out.Hashes, h)
 	}
 	out.Fields = c.fields(r.Fields)
+	if r.Trace != nil {
+		out.Trace = &Trace{ID: c.text(r.Trace.ID), CorrelationID: c.text(r.Trace.CorrelationID)}
+	}
 	return &out, c.cut
 }
 

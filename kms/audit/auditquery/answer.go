@@ -51,6 +51,8 @@ type question struct {
 	Accessor    string `json:"accessor"`
 	DisplayName string `json:"display_name"`
 	Application string `json:"application"`
+
+	Trace *audit.Trace `json:"trace,omitzero"` // release 0.6.0 rejects a question that has one
 }
 
 // answer is one node's page. Its JSON is part of the peer protocol.
@@ -113,7 +115,8 @@ func (s *Service) record(q *question) error {
 	}
 	err := s.node.Audit.Append(&audit.Record{
 		Type: audit.TypeNode, Operation: operationQuestion, Outcome: audit.OutcomeOK,
-		RequestID: q.RequestID, Remote: q.Remote, Accessor: q.Accessor, DisplayName: q.DisplayName, Application: q.Application,
+		RequestID: q.RequestID, Trace: q.Trace,
+		Remote: q.Remote, Accessor: q.Accessor, DisplayName: q.DisplayName, Application: q.Application,
 		Fields: map[string]string{"asked_by": q.From, "mode": string(q.Terms.Mode), "question": q.Terms.String()},
 	})
 	if err == nil && q.Terms.Mode == following {

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -125,6 +126,9 @@ func (f *fanout) questionFor(p *part) *question {
 	q := &question{
 		Terms: f.query.terms, After: p.After, Before: p.Before, Limit: f.query.limit, From: f.service.self, To: p.id,
 		RequestID: c.RequestID, Remote: c.Remote, Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
+	}
+	if p.id == f.service.self || c.View.Membership.Level >= stored.Release07Level {
+		q.Trace = c.Trace
 	}
 	q.Terms.Filter = f.filter
 	if p.ByTime && q.Terms.Filter.From.Before(f.cursor.Began) {

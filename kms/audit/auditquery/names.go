@@ -112,7 +112,10 @@ func (f *fanout) explainFilters() {
 	case slices.Contains(jose.Reasons(), jose.Reason(filter.Code)):
 		warn("only a batch records why a JWT was rejected as a code; for single requests, ask by text=%s", filter.Code)
 	}
-	for _, name := range []string{filter.Who, filter.Accessor, filter.Application, filter.RequestID, filter.Key, filter.KID, filter.JTI} {
+	for _, name := range []string{
+		filter.Who, filter.Accessor, filter.Application, filter.RequestID, filter.CorrelationID,
+		filter.Key, filter.KID, filter.JTI,
+	} {
 		if strings.Contains(name, "*") {
 			warn("only operation takes a wildcard; for a part of %s, ask by text", quote(name))
 		}

@@ -1,6 +1,7 @@
 package auditquery
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strconv"
@@ -52,6 +53,29 @@ func (p *parameters) checked(name, value string) string {
 }
 
 func (p *parameters) text(name string) string { return p.checked(name, p.raw(name)) }
+
+// traceID accepts a trace ID in any case, or a whole traceparent header.
+func (p *parameters) traceID(name string) string {
+	value := p.text(name)
+	if value == "" {
+		return ""
+	}
+
+	value = strings.ToLower(strings.TrimSpace(value))
+	id := cmp.Or(gate.TraceIDOf(value), value)
+	p.require(gate.IsTraceID(id), "%s must be 32 hex digits that aren't all zero, or a whole traceparent value", name)
+	return id
+}
+
+// correlationID rejects an ID that no record can contain, because an empty result would suggest that nobody sent it.
+func (p *parameters) correlationID(name string) string {
+	id := p.text(name)
+	recorded := gate.ScrubCorrelationID(id)
+	p.require(len(id) <= gate.MaxCorrelationID,
+		"%s is longer than %d bytes, so it is recorded as %s", name, gate.MaxCorrelationID, recorded)
+	p.require(recorded == id, "%s resembles an unseal key share, so it is recorded as %s", name, recorded)
+	return id
+}
 
 // repeated returns all values of a parameter that may be given several times.
 func (p *parameters) repeated(name string) []string {

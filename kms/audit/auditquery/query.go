@@ -167,6 +167,8 @@ func (p *parameters) filter() search.Filter {
 		Outcome: p.choice("outcome", audit.OutcomeOK, audit.OutcomeRefused, audit.OutcomeFailed, audit.OutcomeUnknown, audit.OutcomeWithheld),
 		Hashes:  p.list("hash"), Kind: p.choice("kind", search.Kinds()...), Texts: p.repeated("text"),
 	}
+	f.TraceID = p.traceID("trace_id")
+	f.CorrelationID = p.correlationID("correlation_id")
 	f.Mount, f.Key = cutMount(p.text("mount"), f.Key)
 	f.Code = strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(f.Code))
 	if name := strings.Trim(strings.TrimPrefix(strings.TrimLeft(f.Operation, "/"), "v1/"), "/"); strings.Contains(name, "/") {

@@ -38,6 +38,7 @@ func (s *Service) Status(ctx context.Context, c *node.Call, issuer string, req w
 		r := &a.Record
 		q := question{ID: out.ID, Issuer: issuer, JTI: r.JTI, Hashes: e.Hashes, Asker: asker{
 			s.node.Store.Identity().NodeID, c.RequestID, c.Remote, c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Application,
+			c.Trace,
 		}}
 		if err := s.trace(ctx, q, e, &out); err != nil || !out.Done {
 			return err
@@ -227,11 +228,14 @@ type asker struct {
 	Accessor    string `json:"accessor"`
 	DisplayName string `json:"display_name"`
 	Application string `json:"application"`
+
+	Trace *audit.Trace `json:"trace,omitzero"`
 }
 
 func (a asker) record(operation string) *audit.Record {
 	return &audit.Record{
 		Type: audit.TypeNode, Operation: operation, Outcome: audit.OutcomeOK,
-		RequestID: a.RequestID, Remote: a.Remote, Accessor: a.Accessor, DisplayName: a.DisplayName, Application: a.Application,
+		RequestID: a.RequestID, Trace: a.Trace,
+		Remote: a.Remote, Accessor: a.Accessor, DisplayName: a.DisplayName, Application: a.Application,
 	}
 }

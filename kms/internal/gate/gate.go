@@ -27,6 +27,7 @@ func New(log *audit.Log) *Gate { return &Gate{log: log} }
 type Request struct {
 	Caller     *policy.Caller
 	RequestID  string
+	Trace      *audit.Trace      // from ParseTrace; may be nil
 	Operation  string            // name in the audit record, such as "transit/sign"
 	Method     string            // HTTP method
 	Path       string            // request path to check against policies, without /v1/
@@ -80,7 +81,7 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 	a.Record = audit.Record{
 		Type: audit.TypeRequest, RequestID: r.RequestID, Operation: r.Operation, Method: r.Method, Path: r.Path,
 		Accessor: r.Caller.Accessor, DisplayName: r.Caller.DisplayName, Application: r.Caller.Application,
-		Policies: r.Caller.Policies, Remote: r.Remote,
+		Policies: r.Caller.Policies, Remote: r.Remote, Trace: r.Trace,
 	}
 	if _, unmet := r.Caller.UnmetWrapping(r.Path, r.Need, r.WrapTTL); unmet || !r.Caller.Allow(r.Path, r.Need) {
 		a.Record.Outcome, a.Record.Code = audit.OutcomeRefused, "permission_denied"

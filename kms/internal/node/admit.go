@@ -57,7 +57,7 @@ func (n *Node) Admit(c *Call, op Operation) (*gate.Admission, error) {
 	a, err := n.Gate.Admit(&gate.Request{
 		Caller: &c.Caller, RequestID: c.RecordID(), Operation: op.Name, Method: c.Method, Path: c.Path,
 		Need: op.Need, Action: op.Action, Key: op.Key, Further: further, Remote: c.Remote, DeferAudit: op.DeferAudit, Source: c.anonymousSource(),
-		WrapTTL: c.WrapTTL,
+		WrapTTL: c.WrapTTL, Trace: c.Trace,
 	})
 	if err == gate.ErrDenied {
 		return nil, c.denial(op.Need)

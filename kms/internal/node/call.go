@@ -8,9 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/fairshare"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -32,6 +34,9 @@ type Origin struct {
 	Path      string // cleaned request path without /v1/, as matched by policies
 	Remote    string // the client's IP address
 
+	// Trace belongs in every audit record that has the RequestID. It is nil unless the client sent one.
+	Trace *audit.Trace `json:",omitzero"`
+
 	// These two are not forwarded to the leader, which could not decode an RSA key.
 	Certificates     []*x509.Certificate `json:"-"` // the client's TLS chain, leaf first; not verified
 	CertificateAsked bool                `json:"-"` // the handshake asked for one, or the client's proxy may forward one
@@ -41,6 +46,11 @@ type Origin struct {
 	// Recorded is set once an operation has taken on the request's audit record. If the request fails
 	// without that, the HTTP layer records the rejection. It may be nil.
 	Recorded *atomic.Bool `json:"-"`
+}
+
+// SetTrace sets Trace from the values of the request's traceparent and X-Correlation-Id headers. It accepts any input.
+func (o *Origin) SetTrace(traceparents, correlationIDs []string) {
+	o.Trace = gate.ParseTrace(traceparents, correlationIDs)
 }
 
 // RecordID returns the request ID for the audit record of the request's outcome, and sets Recorded.

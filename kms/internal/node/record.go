@@ -32,7 +32,8 @@ func (n *Node) Record(a *gate.Admission, err error) error {
 // that a flood cannot fill the disk.
 func (n *Node) Reject(o Origin, c *Call, err error) {
 	rec := &audit.Record{
-		Type: audit.TypeRequest, RequestID: o.RecordID(), Method: gate.ScrubMethod(o.Method), Path: gate.ScrubPath(o.Path), Remote: o.Remote,
+		Type: audit.TypeRequest, RequestID: o.RecordID(), Trace: o.Trace,
+		Method: gate.ScrubMethod(o.Method), Path: gate.ScrubPath(o.Path), Remote: o.Remote,
 		Operation: n.authOperation(o.Path), Outcome: translate.Outcome(err), Code: errs.Code(err),
 	}
 	if rec.Code == "internal" { // errs.Code returns "internal" for an uncoded error from the HTTP layer, which is still a refusal
@@ -86,7 +87,8 @@ func (n *Node) authOperation(path string) string {
 // request's outcome is already in the audit log.
 func (n *Node) Withhold(c *Call, err error) {
 	n.Audit.AppendLate(&audit.Record{
-		Type: audit.TypeOutcome, RequestID: c.RecordID(), Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
+		Type: audit.TypeOutcome, RequestID: c.RecordID(), Trace: c.Trace,
+		Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
 		Operation: n.authOperation(c.Path), Outcome: audit.OutcomeWithheld, Code: errs.Code(err),
 	})
@@ -98,7 +100,10 @@ func (n *Node) Count(kind string) { n.Audit.Count(kind) }
 
 // NewRecord returns an audit record for a node operation that needs no token, such as unsealing.
 func (n *Node) NewRecord(o Origin, operation string) *audit.Record {
-	return &audit.Record{Type: audit.TypeNode, RequestID: o.RecordID(), Operation: operation, Method: o.Method, Path: o.Path, Remote: o.Remote}
+	return &audit.Record{
+		Type: audit.TypeNode, RequestID: o.RecordID(), Trace: o.Trace,
+		Operation: operation, Method: o.Method, Path: o.Path, Remote: o.Remote,
+	}
 }
 
 // WarnUnrecorded handles an error from Record after the operation has taken effect. If the audit

@@ -53,7 +53,8 @@ func (n *Node) CountUse(c *Call) error {
 func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*authstate.Token, error) {
 	id := random.ProposalID()
 	rec := audit.Record{
-		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
+		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
+		Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
 		Application: t.Application, Policies: t.Policies, Remote: c.Remote, Proposal: hex.EncodeToString(id),
 	}
 	intent := rec

@@ -109,6 +109,8 @@ func addFilters(cmd *cobra.Command) *filterFlags {
 	f.text(cmd, &f.filter.Application, "application", "match the `name` of the caller's application")
 	f.text(cmd, &f.filter.Address, "remote", "match the caller's IP `address`, or a CIDR range")
 	f.text(cmd, &f.filter.RequestID, "request-id", "match this request `ID`")
+	f.text(cmd, &f.filter.TraceID, "trace-id", "match the trace `ID` that the caller sent in the traceparent header")
+	f.text(cmd, &f.filter.CorrelationID, "correlation-id", "match the `ID` that the caller sent in X-Correlation-Id")
 	f.text(cmd, &f.filter.Type, "type", "match this record `type`: request, intent, outcome, chunk, summary, or node")
 	f.text(cmd, &f.filter.Operation, "operation", "match the `name` of the operation, such as transit/sign or 'jwt/*'")
 	f.text(cmd, &f.filter.Key, "key", "match the `name` of a key or an issuer")

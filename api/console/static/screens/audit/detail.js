@@ -15,6 +15,7 @@ import { foundNothing } from "./words.js";
 // Field → the filter that selects its value. Other texts are found as text.
 const filterOf = new Map(Object.entries({
   display_name: "who", remote: "address", issuer: "key",
+  "fields.trace_id": "trace_id", "fields.correlation_id": "correlation_id",
   ...Object.fromEntries("node type request_id operation accessor application key kid key_version jti outcome code".split(" ").map((name) => [name, name])),
 }));
 
@@ -84,6 +85,8 @@ export function Detail({ record, session, aroundLink, onPick, onClose, children 
                 <dd><code><${Text} value=${value} /></code>${filter && html`
                   <${Pick} name=${filter} value=${value} onPick=${onPick} />`}</dd>`)}
             </dl>`}
+          ${(r.fields?.trace_id || r.fields?.correlation_id) && html`
+            <p class="small muted">The caller supplies trace and correlation IDs. Signet doesn't verify them.</p>`}
         </div>
       <//>
     </div>`;

@@ -41,7 +41,8 @@ export function periodOf(text, now) {
 /** The inverse of periodOf. */
 export const periodText = (from, to) => `${dateTime(from)} to ${dateTime(to)}`;
 
-const filters = "key mount key_version kid who application accessor address jti request_id kind operation type outcome code hash node".split(" ");
+const filters = `key mount key_version kid who application accessor address jti request_id trace_id correlation_id
+  kind operation type outcome code hash node`.split(/\s+/);
 const lists = ["text", "exclude"];
 
 export const credential = /(sg[tswrcbo]|sgj1|hv[sb])\.[\w-]{16}/;
@@ -59,8 +60,9 @@ export function questionOf(params) {
 }
 
 // Whoever names one request or token wants all of it. Otherwise the console's own reads would drown the rest.
-export const timeOf = (q) => q.time ?? (q.jti || q.request_id || q.accessor || q.hash ? "all" : "24h");
-const showsReads = (q) => q.reads ? q.reads === "show" : !!(q.request_id || q.accessor || q.operation || q.kind);
+const namesRequest = (q) => q.request_id || q.trace_id || q.correlation_id;
+export const timeOf = (q) => q.time ?? (q.jti || namesRequest(q) || q.accessor || q.hash ? "all" : "24h");
+const showsReads = (q) => q.reads ? q.reads === "show" : !!(namesRequest(q) || q.accessor || q.operation || q.kind);
 
 /** Returns the filters as [name, value] pairs. */
 export const chipsOf = (q) =>
