@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"mime"
 	"net/http"
@@ -105,7 +106,7 @@ func forbidUnknownFields(node any, isWholeValue bool) {
 				forbidUnknownFields(child, key == "schema" || key == "items" || key == "additionalProperties")
 			}
 		}
-		if isWholeValue && cmp.Or(node["$ref"], node["allOf"], node["anyOf"], node["properties"]) != nil {
+		if isWholeValue && cmp.Or(node["$ref"], node["allOf"], node["anyOf"], node["oneOf"], node["properties"]) != nil {
 			node["unevaluatedProperties"] = false
 		}
 	}
@@ -126,7 +127,9 @@ func (d *document) check(path, method string, status int, header http.Header, bo
 	method = strings.NewReplacer("list", "get", "put", "post").Replace(strings.ToLower(method))
 	responses := "#/paths/" + escape(path) + "/" + method + "/responses/"
 	at := responses + strconv.Itoa(status)
-	if d.lookup(at) == nil {
+	// A status that may come without a body lists none. If it does have one, that is an ordinary error.
+	isError := status >= 400 && body != nil && d.lookup(at+"/content") == nil
+	if d.lookup(at) == nil || isError {
 		// The default response is only an error, unless the operation has its own.
 		if at = responses + "default"; d.lookup(at) == nil || status < 400 && d.lookup(at)["$ref"] != nil {
 			return fmt.Errorf("the operation doesn't list that status")
@@ -137,7 +140,7 @@ func (d *document) check(path, method string, status int, header http.Header, bo
 	}
 	mediaType, _, _ := mime.ParseMediaType(header.Get("Content-Type"))
 	switch at += "/content/" + escape(mediaType); {
-	case body == nil:
+	case body == nil, method == "head": // a real server drops the body of a HEAD
 		return nil
 	case bytes.Contains(body, []byte(`"wrap_info":{`)) && status == http.StatusOK:
 		return d.validate("#/paths/~1v1~1sys~1wrapping~1wrap/post/responses/200/content/application~1json/schema", body)
@@ -196,6 +199,34 @@ func TestResponseCheckNoticesMismatches(t *testing.T) {
 	}
 	if strictDocument().check(path, "POST", http.StatusNoContent, nil, nil) == nil {
 		t.Error("an unlisted status was accepted")
+	}
+}
+
+// A generated client fails if the document promises a body that the response doesn't have.
+func TestGatewayDenialsPromiseNoBody(t *testing.T) {
+	t.Parallel()
+	for _, status := range []string{"401", "403"} {
+		response := strictDocument().lookup("#/paths/~1v1~1jwt~1authorize~1{issuer}/get/responses/" + status)
+		if response == nil || response["content"] != nil {
+			t.Errorf("the status %s is described as %v", status, response)
+		}
+	}
+}
+
+func TestOnlyRequestsThatUpdateNothingHaveDefaults(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		request, field string
+		want           any
+	}{
+		{"SignRequest", "hash_algorithm", "sha2-256"},
+		{"DataKeyRequest", "bits", json.Number("256")},
+		{"AppRoleRequest", "bind_secret_id", nil},
+	} {
+		body := bodySchema{properties: strictDocument().lookup("#/components/schemas/" + c.request + "/properties")}
+		if got := body.schemaOf(c.field)["default"]; got != c.want {
+			t.Errorf("the default of %s in %s is %#v, want %#v", c.field, c.request, got, c.want)
+		}
 	}
 }
 

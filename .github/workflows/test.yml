@@ -97,6 +97,18 @@ jobs:
         env:
           SIGNET_TEST_LIBCRYPTO: "1"
 
+  go-generators: # clients that oapi-codegen and ogen generate from the OpenAPI document
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - run: ./scripts/openapi --go
+
   windows:
     runs-on: windows-latest
     steps:

@@ -39,6 +39,17 @@ test("sign singly and in a batch", async () => {
 
   const list = await signet.GET("/v1/{mount}/keys", { params: { path: params.path, query: { list: "true" } } });
   assert.deepEqual(bodyOf(list).data.keys, ["release"]);
+
+  const query = { list: "true", detail: true } as const;
+  const detailed = bodyOf(await signet.GET("/v1/{mount}/keys", { params: { path: params.path, query } })).data;
+  assert.ok("key_info" in detailed);
+  assert.ok("latest_version" in detailed.key_info.release);
+  assert.equal(detailed.key_info.release.latest_version, 1);
+
+  // @ts-expect-error This route requires the field version, although its request type doesn't.
+  const rejected = await signet.POST("/v1/{mount}/keys/{name}/state", { params, body: { state: "suspended" } });
+  assert.equal(rejected.error?.code, "bad_request");
+  bodyOf(await signet.POST("/v1/{mount}/keys/{name}/state", { params, body: { state: "suspended", version: 1 } }));
 });
 
 test("issue a JWT, and read the issuer's keys", async () => {

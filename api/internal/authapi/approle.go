@@ -36,21 +36,26 @@ func AppRoleRoutes(k *kms.Service) []*rest.Route {
 			Summary: "List the accessors of a role's secret IDs.", Handler: rest.ListNamed(k.AppRole.ListSecretIDs)},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/custom-secret-id", Operation: "auth/approle/secret-id/create",
 			Vault:   true,
-			Summary: "Register a secret ID chosen by the caller.", Handler: rest.Handle(createCustomSecretID)},
+			Summary: "Register a secret ID chosen by the caller.",
+			Handler: rest.Handle(createCustomSecretID).Requiring("secret_id")},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id/lookup", Operation: "auth/approle/secret-id/lookup",
 			Vault: true, Timeout: rest.Quick,
 			Summary: "Describe a secret ID.",
-			Handler: rest.Handle(lookupSecretID).Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
+			Handler: rest.Handle(lookupSecretID).Requiring("secret_id").
+				Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
 		{Methods: "POST PUT DELETE", Path: "auth/approle/role/{role}/secret-id/destroy", Operation: "auth/approle/secret-id/destroy",
 			Vault:   true,
-			Summary: "Destroy a secret ID.", Handler: rest.HandleQuery(destroySecretID)},
+			Summary: "Destroy a secret ID.",
+			Handler: rest.HandleQuery(destroySecretID).Requiring("secret_id")},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id-accessor/lookup", Operation: "auth/approle/secret-id/lookup",
 			Vault: true, Timeout: rest.Quick,
 			Summary: "Describe a secret ID by its accessor.",
-			Handler: rest.Handle(lookupSecretIDAccessor).Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
+			Handler: rest.Handle(lookupSecretIDAccessor).Requiring("secret_id_accessor").
+				Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
 		{Methods: "POST PUT DELETE", Path: "auth/approle/role/{role}/secret-id-accessor/destroy", Operation: "auth/approle/secret-id/destroy",
 			Vault:   true,
-			Summary: "Destroy a secret ID by its accessor.", Handler: rest.HandleQuery(destroySecretIDAccessor)},
+			Summary: "Destroy a secret ID by its accessor.",
+			Handler: rest.HandleQuery(destroySecretIDAccessor).Requiring("secret_id_accessor")},
 		{Methods: "POST PUT", Path: "auth/approle/tidy/secret-id", Operation: "auth/approle/tidy",
 			Vault: true, Body: rest.NoBody,
 			Summary: "Remove expired secret IDs now.", Handler: rest.Handle(tidySecretIDs).Returning(
@@ -95,9 +100,13 @@ func readRoleSetting(setting string) rest.Handler {
 }
 
 func writeRoleSetting(setting string) rest.Handler {
-	return withOnly(setting, rest.Handle(func(rq *rest.Request, in *wire.AppRoleRequest) (rest.Nothing, error) {
+	h := withOnly(setting, rest.Handle(func(rq *rest.Request, in *wire.AppRoleRequest) (rest.Nothing, error) {
 		return rest.Nothing{}, rq.Server.KMS.AppRole.SetSetting(rq.Context(), rq.Call, rq.Vars["role"], setting, *in)
 	}))
+	if setting == "token_policies" || setting == "token_period" {
+		return h // the request may use the setting's older name instead
+	}
+	return h.Requiring(setting)
 }
 
 // withOnly declares that h uses only one setting of a role, and that setting's older name if it has one.

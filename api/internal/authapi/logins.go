@@ -89,7 +89,8 @@ func KubernetesRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "auth/kubernetes/login", Operation: "auth/kubernetes/login",
 			Auth: rest.Public, Vault: true, Body: jwtLoginBody,
-			Summary: "Log in with the token of a service account.", Handler: rest.Login(k.KubeAuth.Login)},
+			Summary: "Log in with the token of a service account.",
+			Handler: rest.Login(k.KubeAuth.Login).Requiring("role", "jwt")},
 		{Methods: "POST PUT", Path: "auth/kubernetes/explain", Operation: "auth/kubernetes/explain", Timeout: rest.Quick,
 			Summary: "Show which rules of a role a service account's token meets. No token is issued.",
 			Handler: rest.Write(k.KubeAuth.Explain)},

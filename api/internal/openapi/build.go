@@ -115,8 +115,11 @@ func (b *builder) addParameters(op *operation) {
 		if text == "" {
 			b.fault("the variable %s of %s needs a description in api/internal/openapi/parameters.go", m[2], r.Path)
 		}
-		op.Parameters = append(op.Parameters,
-			&parameter{Name: m[2], In: "path", Required: true, Description: text, Schema: &schema{Type: "string"}})
+		p := &parameter{Name: m[2], In: "path", Required: true, Description: text, Schema: &schema{Type: "string"}}
+		if p.Name == "bytes" {
+			p.GoName = "ByteCount" // oapi-codegen's argument would hide the package bytes
+		}
+		op.Parameters = append(op.Parameters, p)
 	}
 	if strings.Contains(r.Methods, "LIST") && !strings.Contains(r.Methods, "GET") {
 		op.Parameters = append(op.Parameters, sharedParameter("list"))
@@ -126,6 +129,7 @@ func (b *builder) addParameters(op *operation) {
 		for _, p := range op.query.Properties {
 			value := *p.schema
 			value.Description = ""
+			value.Default = p.defaultValue
 			op.Parameters = append(op.Parameters, &parameter{Name: p.name, In: "query", Schema: &value,
 				Description: p.schema.Description, Required: slices.Contains(op.query.Required, p.name)})
 		}
@@ -151,21 +155,6 @@ func (b *builder) schemaOfQuery(t reflect.Type) *schema {
 var queryTypes = map[string]reflect.Type{
 	"": reflect.TypeFor[string](), "integer": reflect.TypeFor[int](), "boolean": reflect.TypeFor[bool](),
 	"array": reflect.TypeFor[[]string](),
-}
-
-func (b *builder) addBody(op *operation) {
-	h := op.route.Handler
-	switch {
-	case op.method == http.MethodGet || op.method == http.MethodHead:
-	case h.Body == nil && h.BodyMedia != "":
-		op.Body = &requestBody{Required: true, Content: map[string]media{h.BodyMedia: {}}}
-	case h.Body != nil && (h.Body.Kind() != reflect.Struct || h.Body.NumField() > 0):
-		s := b.schemaOfPart(h.Body, inRequest, h.Only)
-		op.Body = &requestBody{
-			Required: b.doc.resolve(s).Required != nil,
-			Content:  map[string]media{cmp.Or(h.BodyMedia, mediaJSON): {s}},
-		}
-	}
 }
 
 // schemaOfPart is like schemaOf, but keeps only the named fields if there are any.

@@ -29,11 +29,16 @@ func TestBuildReportsWhatItCannotDescribe(t *testing.T) {
 	badQuery.Handler.Query = reflect.TypeFor[struct {
 		Size rest.Param `json:"size" type:"float"`
 	}]()
+	badRequired := &rest.Route{Methods: "POST", Path: "sys/a"}
+	badRequired.Handler = rest.Direct(nil).WithBody("", reflect.TypeFor[wire.TokenRequest]()).Requiring("color")
+	keys := rest.ResponseOf[wire.Keys]()
 	for want, routes := range map[string][]*rest.Route{
 		"selfEncoded has the method MarshalJSON": {get("sys/a", rest.ResponseOf[[]selfEncoded]())},
 		`"size" of openapi.undescribed has no`:   {get("sys/a", rest.ResponseOf[undescribed]())},
 		"chan int has no JSON form":              {get("sys/a", rest.ResponseOf[chan int]())},
 		"both have the schema name Keys":         {get("sys/a", rest.ResponseOf[Keys](), rest.ResponseOf[wire.Keys]())},
+		`requires the field "color"`:             {badRequired},
+		"tells them apart":                       {get("sys/a", keys, keys)},
 		"the variable color":                     {get("sys/a/{color}")},
 		`the unknown type "float"`:               {badQuery},
 		"two routes are GET /v1/sys/a":           {get("sys/a"), {Methods: "LIST", Path: "sys/a"}},

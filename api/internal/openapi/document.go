@@ -55,6 +55,7 @@ type operation struct {
 	method string
 	text   string  // the whole description
 	query  *schema // an object with the query parameters, or nil
+	body   *schema // the fields of the request, or nil
 	forms  []form
 }
 
@@ -66,6 +67,7 @@ type parameter struct {
 	Description string  `json:"description,omitzero"`
 	Required    bool    `json:"required,omitzero"`
 	Schema      *schema `json:"schema,omitzero"`
+	GoName      string  `json:"x-go-name,omitzero"`
 }
 
 type requestBody struct {
@@ -87,7 +89,7 @@ type media struct {
 // schema is a JSON Schema. The zero value allows every JSON value.
 type schema struct {
 	Ref         string     `json:"$ref,omitzero"`
-	Type        any        `json:"type,omitzero"` // a string, or a list of them
+	Type        any        `json:"type,omitzero"` // a string, or a list of one type and "null"
 	Format      string     `json:"format,omitzero"`
 	Encoding    string     `json:"contentEncoding,omitzero"`
 	Description string     `json:"description,omitzero"`
@@ -99,8 +101,37 @@ type schema struct {
 	Values      *schema    `json:"additionalProperties,omitzero"`
 	AllOf       []*schema  `json:"allOf,omitzero"`
 	AnyOf       []*schema  `json:"anyOf,omitzero"`
+	OneOf       []*schema  `json:"oneOf,omitzero"`
+	Not         *schema    `json:"not,omitzero"`
+	Default     any        `json:"default,omitzero"`
+
+	IfPresent map[string]*schema `json:"dependentSchemas,omitzero"` // field → what the object must then match too
+
+	// See setGoName.
+	GoName     string                       `json:"x-go-name,omitzero"`
+	OgenFields map[string]map[string]string `json:"x-ogen-properties,omitzero"`
 
 	direction direction // of an object
+}
+
+// field returns the schema of one of an object's properties, or nil.
+func (s *schema) field(name string) *schema {
+	for _, p := range s.Properties {
+		if p.name == name {
+			return p.schema
+		}
+	}
+	return nil
+}
+
+// setGoName tells oapi-codegen and ogen what to call a property of the object s, whose usual Go name is taken.
+func (s *schema) setGoName(p property, name string) {
+	p.schema.GoName = name
+
+	if s.OgenFields == nil {
+		s.OgenFields = map[string]map[string]string{}
+	}
+	s.OgenFields[p.name] = map[string]string{"name": name}
 }
 
 // property is a field of an object. The reference shows its text and its default in separate columns.
@@ -110,6 +141,7 @@ type property struct {
 	text     string // the description, without the default
 	fallback string // the default, in Markdown
 
+	defaultValue  any  // the default as a JSON value, or nil
 	isConditional bool // the field is required only in some requests, as its text says
 }
 

@@ -98,11 +98,11 @@ func (p *page) entry(op *operation, aliases []*operation) {
 		p.table(op.query)
 	}
 	if op.Body != nil {
-		for name, m := range op.Body.Content {
+		for name := range op.Body.Content {
 			if name == mediaJSON {
-				p.part(op, "**Request:** JSON.", m.Schema)
+				p.part(op, "**Request:** JSON.", op.body)
 			} else {
-				p.part(op, "**Request:** `"+name+"`.", m.Schema)
+				p.part(op, "**Request:** `"+name+"`.", op.body)
 			}
 		}
 	}
@@ -183,6 +183,9 @@ func (p *page) table(object *schema) {
 
 // typeOf describes a schema in a few words, with links to the objects in it.
 func (p *page) typeOf(s *schema) string {
+	if len(s.AllOf) == 1 { // see addDefaultKeyword
+		s = s.AllOf[0]
+	}
 	var choices []string
 	for _, choice := range s.AnyOf {
 		choices = append(choices, p.typeOf(choice))

@@ -34,9 +34,10 @@ func (b *builder) addSharedResponses() {
 			Content: map[string]media{mediaJSON: {b.schemaOf(body, inResponse)}}}
 	}
 	b.doc.Components.Responses = map[string]*response{
-		"Error":      failure(reflect.TypeFor[wire.ErrorBody]()),
-		"OAuthError": failure(reflect.TypeFor[rest.OAuthError]()),
-		"NoContent":  {Description: "Success.", Headers: successHeaders(true)},
+		"Error":            failure(reflect.TypeFor[wire.ErrorBody]()),
+		"OAuthError":       failure(reflect.TypeFor[rest.OAuthError]()),
+		"ErrorWithoutBody": {Description: "An error.", Headers: sharedHeaders(wire.HeaderRetryAfter)},
+		"NoContent":        {Description: "Success.", Headers: successHeaders(true)},
 		"Warnings": {Description: "Success, with warnings.", Headers: successHeaders(true),
 			Content: map[string]media{mediaJSON: {inEnvelope("data", &schema{Type: "null"})}}},
 	}
@@ -87,6 +88,9 @@ func (b *builder) addResponses(op *operation) {
 		failure = "OAuthError"
 	}
 	op.Responses = map[string]*response{"default": {Ref: responsePrefix + failure}}
+	if op.method == http.MethodHead {
+		op.Responses["default"] = &response{Ref: responsePrefix + "ErrorWithoutBody"}
+	}
 	for _, f := range op.forms {
 		op.Responses[f.status] = b.responseAt(op, f.status, b.doc.Components.Responses[failure])
 	}
@@ -117,14 +121,16 @@ func (b *builder) responseAt(op *operation, status string, failure *response) *r
 		}
 	}
 	if data != nil {
-		bodies = append(bodies, inEnvelope("data", anyOf(data)))
+		bodies = append(bodies, inEnvelope("data", b.oneOf(op, b.mergeLists(op, data))))
 	}
 	if status >= "400" { // which includes "default"
 		out.Description, out.Headers = out.Description+" Otherwise, the body is an error.", failure.Headers
-		bodies = append(bodies, failure.Content[mediaJSON].Schema)
+		if bodies != nil { // OpenAPI has no optional body, and generated clients fail if a listed one is missing
+			bodies = append(bodies, failure.Content[mediaJSON].Schema)
+		}
 	}
 	if bodies != nil {
-		out.Content[mediaJSON] = media{anyOf(bodies)}
+		out.Content[mediaJSON] = media{b.oneOf(op, bodies)}
 	}
 	if len(out.Content) == 0 {
 		out.Content = nil
@@ -158,11 +164,4 @@ func isWrite(op *operation) bool {
 func inEnvelope(field string, s *schema) *schema {
 	content := &schema{Type: "object", Required: []string{field}, Properties: properties{{name: field, schema: s}}}
 	return &schema{AllOf: []*schema{{Ref: schemaPrefix + "Envelope"}, content}}
-}
-
-func anyOf(choices []*schema) *schema {
-	if len(choices) == 1 {
-		return choices[0]
-	}
-	return &schema{AnyOf: choices}
 }

@@ -148,6 +148,12 @@ func (r *reflector) object(t reflect.Type, dir direction, fields []settings.Fiel
 			p.describeInput(f, "")
 			required = f.Required
 		}
+		if slices.Contains(withDefaultKeyword, t) {
+			p.addDefaultKeyword()
+		}
+		if slices.ContainsFunc(s.Properties, func(other property) bool { return strings.EqualFold(other.name, f.Name) }) {
+			s.setGoName(p, t.FieldByIndex(f.Index).Name)
+		}
 		if s.Properties = append(s.Properties, p); required {
 			s.Required = append(s.Required, f.Name)
 		}
@@ -155,8 +161,7 @@ func (r *reflector) object(t reflect.Type, dir direction, fields []settings.Fiel
 	return s
 }
 
-// describeInput adds the facts about a request's field. The default goes into the description, because
-// openapi-typescript makes a field mandatory if its schema has the keyword "default".
+// describeInput adds the facts about a request's field.
 func (p *property) describeInput(f settings.Field, requirement string) {
 	if p.schema.Items != nil {
 		p.schema.Items.Enum = f.Enum
@@ -172,6 +177,7 @@ func (p *property) describeInput(f settings.Field, requirement string) {
 	}
 	p.schema.Description = p.text
 	if f.Default != "" {
+		p.defaultValue = parseDefault(p.schema, f.Default)
 		p.fallback = quoted(strings.Fields(f.Default))
 		p.schema.Description += " Default: " + p.fallback + "."
 	}

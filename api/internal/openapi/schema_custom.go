@@ -63,7 +63,7 @@ func (r *reflector) duration(dir direction) *schema {
 	if dir == inResponse {
 		name, text = "Seconds", "A number of seconds. A duration with a fraction of a second is a string such as `1.5s`."
 	}
-	r.schemas[name] = &schema{Type: []string{"integer", "string"}, Description: text}
+	r.schemas[name] = &schema{OneOf: []*schema{{Type: "integer", Format: "int64"}, {Type: "string"}}, Description: text}
 	return &schema{Ref: schemaPrefix + name}
 }
 
@@ -82,7 +82,10 @@ func (r *reflector) keyVersion(name string, without ...string) *schema {
 	fields := settings.Of(t)
 	for i, f := range fields {
 		fields[i].Name = strings.ToLower(wordBoundary.ReplaceAllString(f.Name, "${1}_$2"))
-		fields[i].Omittable = f.Name == "PublicOnly"
+		fields[i].Omittable = f.Name == "PublicOnly" || f.Name == "JWTKID"
+		if f.Name == "JWTKID" {
+			fields[i].Name = "jwt_kid"
+		}
 	}
 	fields = slices.DeleteFunc(fields, func(f settings.Field) bool { return slices.Contains(without, f.Name) })
 	r.schemas[name] = r.object(t, inResponse, fields)

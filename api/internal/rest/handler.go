@@ -27,6 +27,7 @@ type Handler struct {
 	Query     reflect.Type // struct with a [Param] for each query parameter; nil if there is none
 	Responses []Response   // the forms of a response that is not an error
 	Only      []string     // if it is not nil, the route uses only these fields of the body and the response
+	Required  []string     // see Requiring
 }
 
 // Response describes one form of a response that is not an error.
@@ -67,6 +68,13 @@ func (h Handler) Or(responses ...Response) Handler {
 // WithBody describes a request body that the handler reads by itself.
 func (h Handler) WithBody(media string, fields reflect.Type) Handler {
 	h.BodyMedia, h.Body = media, fields
+	return h
+}
+
+// Requiring lists all fields that the body of a POST must have, in place of those that its type marks as required. Use
+// it for a type that routes with different needs share. It only describes: the operation checks its own input.
+func (h Handler) Requiring(fields ...string) Handler {
+	h.Required = fields
 	return h
 }
 

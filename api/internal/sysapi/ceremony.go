@@ -51,8 +51,9 @@ func CeremonyRoutes(service *kms.Service) (routes []*rest.Route) {
 				Summary: "Describe the verification of the new shares.", Handler: ceremonyRead(k.VerificationStatus)},
 			{Methods: "POST PUT", Path: base + "/verify", Operation: "sys/rekey/verify",
 				Auth: rest.ByShares, Vault: true, Timeout: rest.Making,
-				Summary: "Send a new share back. The last one makes the new shares take effect.",
-				Handler: ceremonyStep(k.SubmitNewShare)},
+				Summary: "Send a new share back. The last one makes the new shares take effect. " +
+					"With the verification `receipt`, send only the nonce.",
+				Handler: ceremonyStep(k.SubmitNewShare).Requiring("nonce")},
 			{Methods: "DELETE", Path: base + "/verify", Operation: "sys/rekey/verify-restart",
 				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Timeout: rest.Quick,
 				Summary: "Restart the verification under a new nonce.", Handler: ceremonyStep(k.RestartVerification)},

@@ -113,7 +113,7 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Recover a deleted key.", Handler: keyData(rest.Trigger(k.Transit.UndeleteKey))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/state", Operation: "transit/keys/state",
 			Summary: "Change the state of a key version. Destroying needs sudo.",
-			Handler: keyData(rest.WriteNamed(k.Transit.SetKeyState))},
+			Handler: keyData(rest.WriteNamed(k.Transit.SetKeyState)).Requiring("version", "state")},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/trim", Operation: "transit/keys/trim", Vault: true,
 			Summary: "Permanently erase the oldest versions of a key.",
 			Handler: keyData(rest.WriteNamed(k.Transit.TrimKey))},
