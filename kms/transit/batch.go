@@ -91,7 +91,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 			return err
 		}
 		a.Record.Alg = string(k.Type)
-		if err := errs.First(t.check(k), checkRuleAllows(c.View.State, k, t.op.Action, t.batch)); err != nil {
+		if err := errs.First(blameField(t.check(k)), checkRuleAllows(c.View.State, k, t.op.Action, t.batch)); err != nil {
 			return err
 		}
 		use, err := s.node.OpenKey(c, a.Pass(), t.op.Action, t.op.Key)
@@ -125,7 +125,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 			a.Record.KID = v.KID
 		}
 		a.Record.Input, a.Record.Output = s.node.Hash(t.hashKinds[0], t.op.Key, audited[0]), s.node.Hash(t.hashKinds[1], t.op.Key, audited[1])
-		return err
+		return blameField(err)
 	})
 	if err != nil {
 		return nil, err
@@ -147,10 +147,11 @@ func onlyVersion(results []Result) (only uint32) {
 
 func checkBatch(items []Item, batch bool) error {
 	if len(items) > MaxBatch {
-		return errs.Errorf(errs.BadRequest, "batch_input has %d items; at most %d are allowed", len(items), MaxBatch)
+		return errs.InField("batch_input",
+			errs.Errorf(errs.BadRequest, "batch_input has %d items; at most %d are allowed", len(items), MaxBatch))
 	}
 	if batch && len(items) == 0 {
-		return errs.Errorf(errs.BadRequest, "missing batch input to process")
+		return errs.InField("batch_input", errs.Errorf(errs.BadRequest, "missing batch input to process"))
 	}
 	return nil
 }
@@ -185,7 +186,8 @@ func runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, p
 	}
 	for chunk, from := 1, 0; from < len(hashes); chunk, from = chunk+1, from+perChunk {
 		a.Chunks = append(a.Chunks, &audit.Record{
-			Type: audit.TypeChunk, RequestID: c.RequestID, Operation: a.Record.Operation, Key: gate.Scrub(a.Record.Key), Chunk: chunk,
+			Type: audit.TypeChunk, RequestID: c.RequestID, Trace: c.Trace,
+			Operation: a.Record.Operation, Key: gate.Scrub(a.Record.Key), Chunk: chunk,
 			Hashes: hashes[from:min(from+perChunk, len(hashes))],
 		})
 	}
@@ -195,10 +197,12 @@ func runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, p
 // checkedInput returns the item's input. Errors name the request's field and the operation, its verb.
 func (it *Item) checkedInput(field, verb string) ([]byte, error) {
 	if !it.Input.Set {
-		return nil, errs.Errorf(errs.BadRequest, "missing %s to %s: send it in the field '%s', in base64", field, verb, field)
+		return nil, errs.InField(field, errs.Errorf(errs.BadRequest,
+			"missing %s to %s: send it in the field '%s', in base64", field, verb, field))
 	}
 	if it.Input.Err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "unable to decode %s as base64: %s; %s", field, it.Input.Err, wantBase64)
+		return nil, errs.InField(field,
+			errs.Errorf(errs.BadRequest, "unable to decode %s as base64: %s; %s", field, it.Input.Err, wantBase64))
 	}
 	return it.Input.Bytes, nil
 }

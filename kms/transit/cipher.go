@@ -30,11 +30,15 @@ func cipherFor(u *keyring.Use, k *keystate.Key, it *Item) cipher {
 func (it *Item) checkCipherOptions(k *keystate.Key) error {
 	switch {
 	case it.AAD.Err != nil:
-		return errs.Errorf(errs.BadRequest, "unable to decode associated_data as base64: %s; %s", it.AAD.Err, wantBase64)
+		return errs.InField("associated_data", errs.Errorf(errs.BadRequest,
+			"unable to decode associated_data as base64: %s; %s", it.AAD.Err, wantBase64))
 	case it.Nonce.Err != nil:
-		return errs.Errorf(errs.Unsupported, "unable to decode nonce as base64; omit it, since nonces are chosen by the server")
+		return errs.InField("nonce", errs.Errorf(errs.Unsupported,
+			"unable to decode nonce as base64; omit it, since nonces are chosen by the server"))
 	}
-	return errs.First(checkContext(k, it.Context), checkPadding(k, it.DecryptPadding), checkPadding(k, it.EncryptPadding))
+
+	padding := errs.First(checkPadding(k, it.DecryptPadding), checkPadding(k, it.EncryptPadding))
+	return errs.First(checkContext(k, it.Context), errs.InField("padding_scheme", padding))
 }
 
 // checkNoNonce refuses to encrypt with a caller's nonce. Decryption ignores one, as in Vault.
@@ -42,7 +46,8 @@ func (it *Item) checkNoNonce() error {
 	if len(it.Nonce.Bytes) == 0 {
 		return nil
 	}
-	return errs.Errorf(errs.Unsupported, "provided nonce not allowed for this key: nonces are chosen by the server")
+	return errs.InField("nonce", errs.Errorf(errs.Unsupported,
+		"provided nonce not allowed for this key: nonces are chosen by the server"))
 }
 
 // checkPlaintext validates an item that is to be encrypted with k.
@@ -51,7 +56,12 @@ func (it *Item) checkPlaintext(k *keystate.Key) error {
 	if err = errs.First(it.checkCipherOptions(k), it.checkNoNonce(), err); err != nil || !k.Type.RSA() {
 		return err
 	}
-	return keyring.CheckOAEP(k.Type, len(plain), it.AAD.Bytes)
+
+	err = keyring.CheckOAEP(k.Type, len(plain), it.AAD.Bytes)
+	if len(it.AAD.Bytes) != 0 {
+		return errs.InField("associated_data", err)
+	}
+	return errs.InField("plaintext", err)
 }
 
 // checkPadding accepts no padding scheme or OAEP for an RSA key. DESIGN.md explains why PKCS #1
@@ -72,7 +82,7 @@ func checkPadding(k *keystate.Key, scheme string) error {
 // encryptingVersion returns the version to encrypt an item with, and counts the encryption.
 // Convergent keys are not counted; see DESIGN.md.
 func (s *Service) encryptingVersion(c *node.Call, k *keystate.Key, it *Item) (*keystate.KeyVersion, error) {
-	v, err := ProducingVersion(c, k, it.Version, "encryption")
+	v, err := it.producingVersion(c, k, "encryption")
 	if err == nil && !k.Convergent {
 		err = s.ReserveEncryption(c, v)
 	}

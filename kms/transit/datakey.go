@@ -37,7 +37,8 @@ func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result,
 			case 128, 256, 512:
 				return requireEncryption("encryption")(k)
 			}
-			return errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", req.Bits)
+			return errs.InField("bits",
+				errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", req.Bits))
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			plain = make([]byte, bits/8)

@@ -42,9 +42,12 @@ func CheckTokenKey(st *state.State, k *keystate.Key) error {
 func checkContext(k *keystate.Key, context Field) error {
 	switch {
 	case context.Err != nil:
-		return errs.Errorf(errs.BadRequest, "failed to base64-decode context: %s; %s", context.Err, wantBase64)
+		return errs.InField("context",
+			errs.Errorf(errs.BadRequest, "failed to base64-decode context: %s; %s", context.Err, wantBase64))
 	case k.Derived && len(context.Bytes) == 0:
-		return errs.Errorf(errs.BadRequest, "missing 'context' for key derivation; the key %s is derived, so each request and each item of a batch needs a context", k.Name)
+		return errs.InField("context", errs.Errorf(errs.BadRequest,
+			"missing 'context' for key derivation; the key %s is derived, so each request and each item of a batch needs a context",
+			k.Name))
 	}
 	return nil
 }

@@ -92,15 +92,16 @@ func parseCiphertext(c *node.Call, k *keystate.Key, it *Item, missing string) (*
 	}
 	warnOfCipherOptions(c, k, it)
 	if it.Ciphertext == "" {
-		return nil, nil, errs.Errorf(errs.BadRequest, "%s: send it in the field 'ciphertext'", missing)
+		return nil, nil, errs.InField("ciphertext",
+			errs.Errorf(errs.BadRequest, "%s: send it in the field 'ciphertext'", missing))
 	}
 	number, ct, err := parseResult(it.Ciphertext, false, errs.BadCiphertext)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, errs.InField("ciphertext", err)
 	}
 	v, err := acceptingVersion(c, k, number, errs.BadCiphertext)
-	if err == nil {
-		err = checkPrivate(v, "decryption")
+	if err != nil {
+		return nil, ct, errs.InField("ciphertext", err)
 	}
-	return v, ct, err
+	return v, ct, checkPrivate(v, "decryption")
 }

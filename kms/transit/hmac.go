@@ -35,7 +35,7 @@ func (s *Service) HMAC(c *node.Call, ref KeyRef, hash string, items []Item, batc
 				return r, audited, err
 			}
 			audited[0] = input
-			v, err := ProducingVersion(c, k, it.Version, "hmac")
+			v, err := it.producingVersion(c, k, "hmac")
 			if err != nil {
 				return r, audited, err
 			}
@@ -59,7 +59,8 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, opts SignOptions, items [
 		hashKinds: [2]string{gate.HashVerified, gate.HashMAC},
 		check: func(*keystate.Key) (err error) {
 			if mixed {
-				return errs.Errorf(errs.BadRequest, "elements of batch_input must all provide either 'signature' or 'hmac'")
+				return errs.InField("batch_input",
+					errs.Errorf(errs.BadRequest, "elements of batch_input must all provide either 'signature' or 'hmac'"))
 			}
 			warnOfHMACContext(c, items)
 			warnOfHMACOptions(c, &opts)
@@ -79,11 +80,11 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, opts SignOptions, items [
 			}
 			number, mac, err := parseResult(it.HMAC, false, errs.BadHMAC)
 			if err != nil {
-				return r, audited, err
+				return r, audited, errs.InField("hmac", err)
 			}
 			v, err := acceptingVersion(c, k, number, errs.BadHMAC)
 			if err != nil {
-				return r, audited, err
+				return r, audited, errs.InField("hmac", err)
 			}
 			audited[1] = mac
 			valid, err := u.VerifyHMAC(v, h, input, mac)

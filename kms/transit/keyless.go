@@ -78,16 +78,19 @@ func (s Keyless) Random(c *node.Call, mount, source string, items []Item, batch 
 			switch source {
 			case "", "platform", "all":
 			case "seal":
-				return errs.Errorf(errs.Unsupported, "the seal cannot provide random bytes; use platform or all")
+				return errs.InField("source",
+					errs.Errorf(errs.Unsupported, "the seal cannot provide random bytes; use platform or all"))
 			default:
-				return errs.Errorf(errs.BadRequest, "unsupported source of random bytes %s; use platform or all", stateerr.Quote(source))
+				return errs.InField("source", errs.Errorf(errs.BadRequest,
+					"unsupported source of random bytes %s; use platform or all", stateerr.Quote(source)))
 			}
 			var total int64
 			for i := range items {
 				total += min(max(items[i].Count, 0), MaxRandom+1)
 			}
 			if total > MaxRandomBatch {
-				return errs.Errorf(errs.BadRequest, "more than %d random bytes in all; ask for them in several requests", MaxRandomBatch)
+				return errs.InField("batch_input", errs.Errorf(errs.BadRequest,
+					"more than %d random bytes in all; ask for them in several requests", MaxRandomBatch))
 			}
 			a.Record.Fields = map[string]string{"bytes": fmt.Sprint(total)}
 			return nil
@@ -97,7 +100,8 @@ func (s Keyless) Random(c *node.Call, mount, source string, items []Item, batch 
 				return r, errs.Errorf(errs.BadRequest, "the path must end in a number of bytes between 1 and %d, or in platform or all; format belongs in the body", MaxRandom)
 			}
 			if it.Count < 1 || it.Count > MaxRandom {
-				return r, errs.Errorf(errs.BadRequest, "bytes must be between 1 and %d, not %d", MaxRandom, it.Count)
+				return r, errs.InField("bytes",
+					errs.Errorf(errs.BadRequest, "bytes must be between 1 and %d, not %d", MaxRandom, it.Count))
 			}
 			b := make([]byte, it.Count)
 			_, _ = rand.Read(b) // never fails: crypto/rand crashes the process instead
@@ -115,10 +119,10 @@ func (s Keyless) Hash(c *node.Call, mount, algorithm, format string, items []Ite
 		operation: "transit/hash", mount: mount, items: items, batch: batch,
 		check: func(a *gate.Admission) (err error) {
 			if h, err = keyring.ParseHash(algorithm); err != nil {
-				return err
+				return errs.InField("algorithm", err)
 			}
 			if err := h.CheckSum(); err != nil {
-				return err
+				return errs.InField("algorithm", err)
 			}
 			a.Record.Alg = string(h)
 			_, err = encodeAs(format, "hex", nil)
@@ -146,5 +150,6 @@ func encodeAs(format, defaultFormat string, b []byte) (string, error) {
 	case "base64":
 		return base64.StdEncoding.EncodeToString(b), nil
 	}
-	return "", errs.Errorf(errs.BadRequest, "unsupported encoding format %s; use base64 or hex", stateerr.Quote(format))
+	return "", errs.InField("format", errs.Errorf(errs.BadRequest,
+		"unsupported encoding format %s; use base64 or hex", stateerr.Quote(format)))
 }

@@ -3,6 +3,7 @@ package transit
 import (
 	"fmt"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -21,7 +22,7 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 		hashKinds: [2]string{gate.HashCiphertext, gate.HashCiphertext},
 		check:     requireEncryption("rewrapping"),
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			if err := it.checkNoNonce(); err != nil {
+			if err := it.checkRewrapOptions(k); err != nil {
 				return r, audited, err
 			}
 			from, old, err := parseCiphertext(c, k, it, "missing ciphertext to rewrap")
@@ -41,6 +42,15 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 			return Result{Text: formatResult(to.Number, fresh, false), Version: to.Number, from: from}, audited, nil
 		},
 	})
+}
+
+// checkRewrapOptions validates the nonce, and the padding schemes under the names that they have in a rewrap.
+func (it *Item) checkRewrapOptions(k *keystate.Key) error {
+	return errs.First(
+		it.checkNoNonce(),
+		errs.InField("decrypt_padding_scheme", checkPadding(k, it.DecryptPadding)),
+		errs.InField("encrypt_padding_scheme", checkPadding(k, it.EncryptPadding)),
+	)
 }
 
 // noteDecrypted records the version with which a rewrap decrypted, or the range of a batch's versions.

@@ -44,28 +44,24 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 	case "pkcs1v15":
 		out.PKCS1v15 = true
 	default:
-		return out, errs.Errorf(errs.BadRequest, "unsupported signature algorithm %s; signature_algorithm is the padding of RSA: %s", stateerr.Quote(o.Padding), algname.Advice(o.Padding, []string{wire.PaddingPSS, wire.PaddingPKCS1v15}))
+		return out, errs.InField("signature_algorithm", errs.Errorf(errs.BadRequest,
+			"unsupported signature algorithm %s; signature_algorithm is the padding of RSA: %s",
+			stateerr.Quote(o.Padding), algname.Advice(o.Padding, []string{wire.PaddingPSS, wire.PaddingPKCS1v15})))
 	}
 	switch o.Marshaling {
 	case "", "asn1":
 	case "jws":
 		out.JWS = true
 	default:
-		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; %s", stateerr.Quote(o.Marshaling), algname.Advice(o.Marshaling, []string{wire.MarshalingASN1, wire.MarshalingJWS}))
+		return out, errs.InField("marshaling_algorithm", errs.Errorf(errs.BadRequest,
+			"invalid marshaling type %s; %s",
+			stateerr.Quote(o.Marshaling), algname.Advice(o.Marshaling, []string{wire.MarshalingASN1, wire.MarshalingJWS})))
 	}
 	if out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto" && k.Type.RSA() && !out.PKCS1v15 {
 		c.Warn(zeroSalt)
 	}
 	warnOfSignOptions(c, k.Type, out)
 	return out, nil
-}
-
-// blamePrehashed names the field of err, the result of checking o, if a key that signs whole messages got a digest.
-func blamePrehashed(t keystate.KeyType, o keyring.Options, err error) error {
-	if o.Prehashed && (t.MLDSA() || t == keystate.Ed25519) {
-		return errs.InField("prehashed", err)
-	}
-	return err
 }
 
 // Sign signs each item's input. It requires the update capability. If batch is false, a failed item
@@ -97,7 +93,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			}
 			audited[0] = input
 			warnOfContext(c, k, it.Context)
-			v, err := ProducingVersion(c, k, it.Version, "signing")
+			v, err := it.producingVersion(c, k, "signing")
 			if err != nil {
 				return r, audited, err
 			}

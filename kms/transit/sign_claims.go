@@ -32,9 +32,11 @@ func (o *SignOptions) checkAuditClaims(k *keystate.Key, batch bool) error {
 	case len(o.AuditClaims) == 0:
 		return nil
 	case batch || o.Prehashed || k.Derived:
-		return errs.Errorf(errs.BadRequest, "audit_claims cannot be used with batch_input, prehashed or a derived key")
+		return errs.InField("audit_claims",
+			errs.Errorf(errs.BadRequest, "audit_claims cannot be used with batch_input, prehashed or a derived key"))
 	case len(o.AuditClaims) > maxAuditClaims || slices.ContainsFunc(o.AuditClaims, func(name string) bool { return len(name) > maxClaimName }):
-		return errs.Errorf(errs.BadRequest, "audit_claims takes at most %d names of %d bytes", maxAuditClaims, maxClaimName)
+		return errs.InField("audit_claims", errs.Errorf(errs.BadRequest,
+			"audit_claims takes at most %d names of %d bytes", maxAuditClaims, maxClaimName))
 	}
 	return nil
 }
@@ -55,7 +57,9 @@ func (s *Service) recordClaims(r *audit.Record, keyID string, it *Item, names []
 		}
 	}
 	if claims == nil {
-		return errs.Errorf(errs.BadRequest, "with audit_claims the input must be a JWT of at most %d KiB without its signature: two parts in base64url with a dot between them, the second a JSON object", jose.MaxToken>>10)
+		return errs.InField("input", errs.Errorf(errs.BadRequest,
+			"with audit_claims the input must be a JWT of at most %d KiB without its signature: two parts in base64url with a dot between them, the second a JSON object",
+			jose.MaxToken>>10))
 	}
 	for _, name := range names {
 		value, found := claims[name]

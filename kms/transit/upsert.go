@@ -144,9 +144,11 @@ func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (
 	k := keystate.Key{Name: name, Derived: items[0].hasContext(), Convergent: opts.Convergent}
 	switch {
 	case slices.ContainsFunc(items, func(it Item) bool { return it.hasContext() != k.Derived }):
-		return k, errs.Errorf(errs.BadRequest, "context should be set either in all the request blocks or in none, because it decides whether the new key is derived")
+		return k, errs.InField("batch_input", errs.Errorf(errs.BadRequest,
+			"context should be set either in all the request blocks or in none, because it decides whether the new key is derived"))
 	case k.Convergent && !k.Derived:
-		return k, errs.Errorf(errs.BadRequest, "convergent encryption requires derivation to be enabled, so context is required")
+		return k, errs.InField("context", errs.Errorf(errs.BadRequest,
+			"convergent encryption requires derivation to be enabled, so context is required"))
 	}
 	var err error
 	k.Type, err = checkCreate(&wire.KeyCreateRequest{Type: opts.Type, Derived: wire.BoolOf(k.Derived), ConvergentEncryption: wire.BoolOf(k.Convergent)})

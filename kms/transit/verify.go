@@ -59,11 +59,11 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			}
 			number, sig, err := parseResult(it.Signature, o.JWS, errs.BadSignature)
 			if err != nil {
-				return r, audited, err
+				return r, audited, errs.InField("signature", err)
 			}
 			v, err := acceptingVersion(c, k, number, errs.BadSignature)
 			if err != nil {
-				return r, audited, err
+				return r, audited, errs.InField("signature", err)
 			}
 			audited[1] = sig
 			valid, err := verifyWith(u, k, v, o, it, sig)
@@ -79,7 +79,8 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 func (it *Item) checkSignatureOrHMAC() error {
 	switch {
 	case it.CMAC:
-		return errs.Errorf(errs.Unsupported, "cmac is not supported; send 'signature' or 'hmac'")
+		return errs.InField("cmac",
+			errs.Errorf(errs.Unsupported, "cmac is not supported; send 'signature' or 'hmac'"))
 	case it.Signature != "" && it.HMAC != "":
 		return errs.Errorf(errs.BadRequest, "provide one of 'signature' or 'hmac', not both")
 	case it.Signature == "" && it.HMAC == "":

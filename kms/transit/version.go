@@ -45,6 +45,15 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 	return v, nil
 }
 
+// producingVersion is ProducingVersion for the item's key_version. An error names that field if the caller set it.
+func (it *Item) producingVersion(c *node.Call, k *keystate.Key, purpose string) (*keystate.KeyVersion, error) {
+	v, err := ProducingVersion(c, k, it.Version, purpose)
+	if it.Version != 0 {
+		err = errs.InField("key_version", err)
+	}
+	return v, err
+}
+
 // acceptingVersion returns the given version if it may still verify or decrypt.
 func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.Error) (*keystate.KeyVersion, error) {
 	switch {
