@@ -31,6 +31,10 @@ type AuditFilter struct {
 	Hashes      []string  // any one of these results of [Sys.AuditHash]
 	From, To    time.Time // To is exclusive
 
+	// The caller of the recorded request chose these IDs. A server before 0.7.0 rejects a search by them.
+	TraceID       string // the trace ID in the traceparent header, or that header's whole value
+	CorrelationID string // the X-Correlation-Id header
+
 	Kind      string   // "use", "change", "login", "read" or "node"
 	Texts     []string // each is a part of some value, in any case
 	Exclude   []string // each is NAME:VALUE, such as "who:ci", with the API's name of a filter
@@ -55,6 +59,7 @@ func (f *AuditFilter) query(more map[string]string) url.Values {
 		"type": f.Type, "operation": f.Operation, "key": f.Key, "kid": f.KID, "jti": f.JTI, "outcome": f.Outcome, "code": f.Code,
 		"mount": f.Mount, "hash": strings.Join(f.Hashes, ","), "node": strings.Join(f.Nodes, ","),
 		"key_version": textUnlessZero(f.KeyVersion), "skip_removed": textUnlessZero(f.SkipRemoved),
+		"trace_id": f.TraceID, "correlation_id": f.CorrelationID,
 		"kind": f.Kind, "skip_reads": textUnlessZero(f.SkipReads), "from_seq": textUnlessZero(f.FromSeq), "to_seq": textUnlessZero(f.ToSeq),
 	}
 	for name, t := range map[string]time.Time{"from": f.From, "to": f.To} {

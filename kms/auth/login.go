@@ -117,7 +117,8 @@ func (s *Service) Spend(ctx context.Context, c *node.Call, l *Login, operation s
 // record returns what the audit records of a request with these credentials share.
 func (l *Login) record(c *node.Call, operation string) *audit.Record {
 	rec := &audit.Record{
-		RequestID: c.RecordID(), Operation: operation, Method: c.Method, Path: gate.Scrub(c.Path), Remote: c.Remote,
+		RequestID: c.RecordID(), Trace: c.Trace,
+		Operation: operation, Method: c.Method, Path: gate.Scrub(c.Path), Remote: c.Remote,
 		Application: l.Role.Application, Fields: map[string]string{"role": c.View.Mounts().RoleLabel(l.Role.Name)},
 	}
 	maps.Copy(rec.Fields, l.Fields)

@@ -73,7 +73,7 @@ func recordItems(c *node.Call, a *gate.Admission, items []audit.ItemHash) {
 			to++
 		}
 		a.Chunks = append(a.Chunks, &audit.Record{
-			Type: audit.TypeChunk, RequestID: c.RequestID, Operation: a.Record.Operation,
+			Type: audit.TypeChunk, RequestID: c.RequestID, Trace: c.Trace, Operation: a.Record.Operation,
 			Issuer: a.Record.Issuer, Profile: a.Record.Profile, Chunk: chunk, Hashes: items[from:to],
 		})
 		from = to

@@ -28,7 +28,8 @@ func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose
 	}
 	proposal := random.ProposalID()
 	rec := audit.Record{
-		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "jwt/spend", Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName,
+		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
+		Operation: "jwt/spend", Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName,
 		Policies: c.Caller.Policies, Remote: c.Remote, Issuer: i.Name, KID: t.kid(), JTI: t.jti(), Proposal: hex.EncodeToString(proposal),
 	}
 	intent := rec

@@ -38,7 +38,14 @@ func applySettings(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.M
 		}
 		m.Description = d.Value
 	}
-	return errs.First(applyLifetimes(c, a, m, req, fixed.Type.Set), applyTokenType(a, m, req.TokenType), applyReported(c, m, req, fixed))
+
+	enabling := fixed.Type.Set
+	err := errs.First(
+		applyLifetimes(c, a, m, req, enabling), applyTokenType(a, m, req.TokenType), applyReported(c, m, req, fixed))
+	if enabling && errs.Field(err) != "" {
+		return errs.InField("config", err)
+	}
+	return err
 }
 
 func checkDescription(text string) error {
@@ -61,7 +68,8 @@ func applyLifetimes(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.
 		case !d.from.Set:
 			continue
 		case v < 0 || v > maxLifetime || v%time.Second != 0:
-			return errs.Errorf(errs.BadRequest, "%s must be whole seconds from 0 (the system's %s) to 876000h, not %s", d.field, d.system, v)
+			return errs.InField(d.field, errs.Errorf(errs.BadRequest,
+				"%s must be whole seconds from 0 (the system's %s) to 876000h, not %s", d.field, d.system, v))
 		}
 		if v := d.from.Value; m.Type == mounts.TransitMount && v != 0 && v != cmp.Or(clock.Seconds(*d.to), d.system) {
 			c.WarnMinor(d.field + " is stored but has no effect: a transit engine issues no leases; for the lifetime of tokens, tune their auth method")
@@ -87,9 +95,11 @@ func applyTokenType(a *gate.Admission, m *mounts.Mount, typ wire.String) error {
 		m.TokenType = ""
 		return nil
 	case !isMethod(m):
-		return errs.Errorf(errs.BadRequest, "token_type can be set only for auth methods with a login; for tokens, set it on a token role")
+		return errs.InField("token_type", errs.Errorf(errs.BadRequest,
+			"token_type can be set only for auth methods with a login; for tokens, set it on a token role"))
 	case !slices.Contains([]string{authstate.DefaultBatch, authstate.ServiceType, authstate.BatchType}, typ.Value):
-		return errs.Errorf(errs.BadRequest, "token_type must be default-service, default-batch, service or batch")
+		return errs.InField("token_type",
+			errs.Errorf(errs.BadRequest, "token_type must be default-service, default-batch, service or batch"))
 	}
 	m.TokenType = typ.Value
 	a.Note("token_type", typ.Value)
@@ -145,7 +155,8 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 		out.Config.ListingVisibility = v
 		note("listing_visibility", v == "unauth" && m.Type != mounts.JWTMount && m.Type != mounts.OIDCMount) // see ConsoleLogins
 	default:
-		return errs.Errorf(errs.BadRequest, "listing_visibility must be hidden or unauth")
+		return errs.InField("listing_visibility",
+			errs.Errorf(errs.BadRequest, "listing_visibility must be hidden or unauth"))
 	}
 	if len(req.Options) != 0 {
 		options := map[string]string{}

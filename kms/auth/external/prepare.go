@@ -30,7 +30,8 @@ func (x *Method) Prepare(c *node.Call, rest string, check func(*Attempt)) error 
 		return err
 	}
 	x.node.Audit.Refuse(&audit.Record{
-		Type: audit.TypeRequest, RequestID: c.RequestID, Operation: x.operation(rest, 0).Name, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
+		Type: audit.TypeRequest, RequestID: c.RequestID, Trace: c.Trace,
+		Operation: x.operation(rest, 0).Name, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Outcome: audit.OutcomeOK, Fields: map[string]string{"mount": m.Name(), "role": c.View.Mounts().RoleLabel(a.Role.Name)},
 	}, c.Source())
 	return nil
