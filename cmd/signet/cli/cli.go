@@ -32,6 +32,10 @@ type Env struct {
 	logins            *ownLogins // set by Execute
 	hasIdempotencyKey bool
 	beforeToken       func() // set by Action; may be nil
+
+	interrupted  <-chan struct{} // closed by the first SIGINT or SIGTERM; set by Execute
+	inputs       []inputFile     // the files that the command has opened; only one goroutine may open inputs
+	printsResult bool            // whether the result goes to stdout instead of --out; set by Action
 }
 
 // IsLiteral reports whether the argument at index i came after the user's "--". An argument that
@@ -89,6 +93,8 @@ func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []str
 			return Usage(cmd, err.Error())
 		}
 		c.dashesAt, c.hasIdempotencyKey = cmd.ArgsLenAtDash(), cmd.Flags().Changed(IdempotencyFlag)
+		out := cmd.Flag("out")
+		c.printsResult = out == nil || !out.Changed || out.Value.String() == "-"
 		c.beforeToken = c.warnOfIgnoredLogin(cmd)
 		return c.runWrapped(ctx, cmd, func(ctx context.Context) error { return do(ctx, args) })
 	}
@@ -149,6 +155,7 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
+	c.interrupted = ctx.Done()
 
 	c.logins = new(ownLogins)
 	defer func() {

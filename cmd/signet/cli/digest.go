@@ -38,13 +38,29 @@ func Digest(r io.Reader, algorithm string) (string, error) {
 
 // FileDigest is like Digest for a file of any size, or for stdin if name is "-".
 func (c *Env) FileDigest(ctx context.Context, name, algorithm string) (string, error) {
-	in, err := c.OpenInput(name)
+	in, err := c.OpenToHash(name)
 	if err != nil {
 		return "", err
 	}
 	defer in.Close()
-	if _, err := in.ReadAtMost(0); err != nil && !IsTooLarge(err) { // this rejects an endless device
-		return "", UsageError("cannot read "+InputName(name)+" as a file", "name a file, or pipe its contents to -")
-	}
 	return Digest(in.Stream(ctx, "hashing"), algorithm)
+}
+
+// OpenToHash is like OpenInput, but rejects an endless device. Read the result with Stream.
+func (c *Env) OpenToHash(name string) (*Input, error) {
+	in, err := c.OpenInput(name)
+	if err != nil {
+		return nil, err
+	}
+
+	_, err = in.ReadAtMost(0)
+	if err == nil || IsTooLarge(err) {
+		return in, nil
+	}
+
+	in.Close()
+	if IsUsage(err) {
+		err = UsageError("cannot read "+InputName(name)+" as a file", "name a file, or pipe its contents to -")
+	}
+	return nil, err
 }

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"golang.org/x/term"
-
-	"github.com/signet-kms/signet/client/savedtext"
 )
 
 // Input is a file or stdin, which may be too large for memory.
@@ -31,15 +29,24 @@ type Input struct {
 // OpenInput opens a file, or stdin if name is "-". The caller must close it.
 func (c *Env) OpenInput(name string) (_ *Input, err error) {
 	in := &Input{c: c, name: name, file: c.Stdin, size: -1}
-	if name != "-" {
-		if in.file, err = os.Open(savedtext.ExpandHome(name)); err != nil {
-			return nil, openError(name, err)
-		}
+	if name == "-" {
+		err = c.protectInput(name, in.file)
+	} else {
+		in.file, err = c.OpenFile(name)
 	}
+	if _, cannotOpen := errors.AsType[*fs.PathError](err); cannotOpen {
+		return nil, openError(name, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
 	if info, err := in.file.Stat(); err == nil && info.Mode().IsRegular() {
 		in.size = info.Size()
+		in.r = bufio.NewReader(in.file)
+	} else {
+		in.r = bufio.NewReader(&interruptibleReader{source: in.file, interrupted: c.interrupted})
 	}
-	in.r = bufio.NewReader(in.file)
 	return in, nil
 }
 
@@ -59,6 +66,9 @@ func (in *Input) removeBar() {
 }
 
 func (in *Input) readError(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
 	if at := (*fs.PathError)(nil); errors.As(err, &at) {
 		err = at.Err // the message below already names the file
 	}

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"math/big"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -11,28 +14,39 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
+const partialSuffix = ".partial-"
+
 var errPartialTaken = errors.New("another save has locked or removed the temporary file")
 
-// SaveFile creates a file with mode 0600, atomically and durably. If the process is killed, a
-// temporary file named <path>.partial-N stays behind. The next save to the same path removes it.
+// SaveFile is like [Env.WriteOutput] with a new, private file, for a command that has no input. It returns the size.
 func SaveFile(path string, write func(io.Writer) error) (size int64, err error) {
-	if path == "-" {
-		return 0, UsageError("this goes into a file, not to stdout", "name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
-	}
-	path = savedtext.ExpandHome(path)
-	if _, err := os.Lstat(path); err == nil {
-		return 0, fileExists(path)
-	} else if !errors.Is(err, os.ErrNotExist) {
-		return 0, err
-	}
-	dir := filepath.Dir(path)
-	removeStale(path + ".partial-")
-	f, err := createPartial(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return 0, fmt.Errorf("there is no directory %s", Printable(dir))
-	}
+	err = new(Env).saveFile(Output{Path: path}, func(w io.Writer) (err error) {
+		if err = write(w); err == nil {
+			size, err = w.(io.Seeker).Seek(0, io.SeekCurrent)
+		}
+		return err
+	})
+	return size, err
+}
+
+// saveFile writes a file atomically and durably. If the process is killed, a temporary file named <path>.partial-N
+// stays behind. The next save to the same path removes it.
+func (c *Env) saveFile(to Output, write func(io.Writer) error) (err error) {
+	path := savedtext.ExpandHome(to.Path)
+	old, err := c.checkDestination(path, to.Replace)
 	if err != nil {
-		return 0, err
+		return err
+	}
+
+	removeStale(path+partialSuffix, c.checkNotInput)
+
+	mode := os.FileMode(0o600)
+	if to.Public && old == nil {
+		mode = 0o644
+	}
+	f, err := createPartial(path, mode)
+	if err != nil {
+		return err
 	}
 	defer func() {
 		if err != nil {
@@ -40,16 +54,44 @@ func SaveFile(path string, write func(io.Writer) error) (size int64, err error) 
 			_ = os.Remove(f.Name())
 		}
 	}()
+
 	if err := write(f); err != nil {
-		return 0, err
+		return err
 	}
-	info, err := f.Stat()
-	if err != nil {
-		return 0, err
+	if old != nil {
+		if err := copyAccess(f, path, old); err != nil {
+			c.Note(Printable(fmt.Sprintf("warning: check who can read %s, because its permissions changed: %v", path, err)))
+		}
 	}
+	return finishPartial(f, path, to.Replace)
+}
+
+// checkDestination returns the file that the output will replace, or nil if there is none.
+func (c *Env) checkDestination(path string, replace bool) (os.FileInfo, error) {
+	old, err := os.Lstat(path)
+	switch {
+	case path == "-":
+		return nil, UsageError("this goes into a file, not to stdout",
+			"name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
+	case errors.Is(err, os.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case !replace:
+		return nil, fileExists(path)
+	case !old.Mode().IsRegular():
+		return nil, UsageError(Printable(path)+" is not a regular file",
+			"to write to a link, pipe, or device, redirect the output")
+	}
+	return old, c.checkNotInput(old)
+}
+
+// finishPartial gives a complete temporary file its final name.
+func finishPartial(f *os.File, path string, replace bool) error {
 	if err := f.Sync(); err != nil {
-		return 0, err
+		return err
 	}
+
 	// Keep the file open until it is renamed. Closing releases the file's lock, and another process
 	// could then remove the file as stale.
 	//
@@ -57,36 +99,51 @@ func SaveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	// does nothing on Windows.
 	if runtime.GOOS == "windows" {
 		if err := f.Close(); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	if err := renameNoReplace(f.Name(), path); errors.Is(err, os.ErrExist) {
-		return 0, fileExists(path)
+
+	rename := renameNoReplace
+	if replace {
+		rename = os.Rename
+	}
+	if err := rename(f.Name(), path); errors.Is(err, os.ErrExist) {
+		return fileExists(path)
 	} else if err != nil {
-		return 0, err
+		return err
 	}
 	_ = f.Close() // the data is already synced, so an error does not matter
-	return info.Size(), syncDir(dir)
+
+	// A published file may be in an upload directory or on a network drive, which can't be synced.
+	if err := syncDir(filepath.Dir(path)); err != nil && !replace {
+		return err
+	}
+	return nil
 }
 
 // createPartial creates and locks the temporary file for path.
 //
 // Until the file is locked, a concurrent save may remove it as stale. In that case createPartial
 // starts over. The loop ends because each save looks for stale files only once.
-func createPartial(path string) (*os.File, error) {
+func createPartial(path string, mode os.FileMode) (*os.File, error) {
 	for {
-		f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".partial-*") // CreateTemp uses mode 0600
-		if err != nil {
-			return nil, err
+		number, _ := rand.Int(rand.Reader, big.NewInt(math.MaxUint32)) // this reader never fails
+		f, err := os.OpenFile(path+partialSuffix+number.String(), os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
+		switch {
+		case errors.Is(err, os.ErrExist):
+			continue
+		case errors.Is(err, os.ErrNotExist):
+			return nil, fmt.Errorf("there is no directory %s", Printable(filepath.Dir(path)))
+		case err != nil:
+			return nil, &os.PathError{Op: "write", Path: Printable(path), Err: errors.Unwrap(err)} // hides the temporary name
 		}
-		if err = lockPartial(f); err == nil {
+
+		// Other errors mean that the file system has no locks. removeStale then removes nothing.
+		if !errors.Is(lockPartial(f), errPartialTaken) {
 			return f, nil
 		}
 		_ = f.Close()           // nothing was written
 		_ = os.Remove(f.Name()) // it may already be gone
-		if !errors.Is(err, errPartialTaken) {
-			return nil, err
-		}
 	}
 }
 

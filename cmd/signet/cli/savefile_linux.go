@@ -10,9 +10,9 @@ import (
 )
 
 // removeStale removes partial files left by interrupted saves, named <prefix><number>. It skips
-// locked files, which are still being written (see lockPartial). Errors are ignored, since leftover
-// files are harmless.
-func removeStale(prefix string) {
+// locked files, which are still being written (see lockPartial). It also skips those that check
+// rejects. Errors are ignored, since leftover files are harmless.
+func removeStale(prefix string, check func(os.FileInfo) error) {
 	dir, base := filepath.Split(prefix)
 	entries, err := os.ReadDir(filepath.Clean(dir)) // Clean turns "" into "."
 	if err != nil {
@@ -27,7 +27,7 @@ func removeStale(prefix string) {
 		if err != nil {
 			continue
 		}
-		if lockPartial(f) == nil {
+		if info, err := f.Stat(); err == nil && check(info) == nil && lockPartial(f) == nil {
 			_ = os.Remove(f.Name())
 		}
 		_ = f.Close()
@@ -45,4 +45,16 @@ func lockPartial(f *os.File) error {
 		return errPartialTaken
 	}
 	return err
+}
+
+// copyACL gives f the POSIX ACL of the file at path, in place of one that it inherited from its directory.
+func copyACL(f *os.File, path string) error {
+	const attribute = "system.posix_acl_access"
+	acl := make([]byte, 64<<10) // the size limit of an extended attribute
+	size, err := unix.Lgetxattr(path, attribute, acl)
+	if err != nil { // the file has no ACL, or the file system doesn't support any
+		_ = unix.Fremovexattr(int(f.Fd()), attribute)
+		return nil
+	}
+	return unix.Fsetxattr(int(f.Fd()), attribute, acl[:size], 0)
 }

@@ -80,7 +80,7 @@ func checkPartialCleanup(t *testing.T, path string) {
 			t.Errorf("while it is written: %v", beside)
 		}
 		// A concurrent save must not remove this partial file.
-		removeStale(path + ".partial-")
+		removeStale(path+".partial-", new(Env).checkNotInput)
 		return err
 	}); err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func TestLockPartialAfterRemoval(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = f.Close() }()
-	removeStale(prefix)
+	removeStale(prefix, new(Env).checkNotInput)
 	if err := lockPartial(f); !errors.Is(err, errPartialTaken) {
 		t.Errorf("lockPartial = %v, want %v", err, errPartialTaken)
 	}

@@ -3,11 +3,9 @@ package offline
 import (
 	"context"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -20,7 +18,7 @@ contacting a server. This detects a damaged backup, but not a forged one. To
 detect forgery, use "signet operator snapshot verify".`,
 	}
 	return c.Action(cmd, func(_ context.Context, args []string) error {
-		f, err := os.Open(savedtext.ExpandHome(args[0]))
+		f, err := c.OpenFile(args[0])
 		if err != nil {
 			return err
 		}

@@ -44,12 +44,12 @@ sys/storage/raft/snapshot.`,
 }
 
 // openBackup opens a backup for sending to a server.
-func openBackup(name string) (*os.File, error) {
+func openBackup(c *cli.Env, name string) (*os.File, error) {
 	path := savedtext.ExpandHome(name)
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return nil, cli.WithHints(errors.New(name+" is a directory"), "name one file that 'signet operator snapshot save' or the schedule wrote")
 	}
-	return os.Open(path)
+	return c.OpenFile(name)
 }
 
 // snapshotVerdict is the result of signet operator snapshot verify.
@@ -67,7 +67,7 @@ changing anything. Exits with 4 if the backup is damaged, forged, or from
 another cluster. Requires update and sudo on sys/storage/raft/snapshot-verify.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		f, err := openBackup(args[0])
+		f, err := openBackup(c, args[0])
 		if err != nil {
 			return err
 		}

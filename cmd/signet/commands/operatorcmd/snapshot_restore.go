@@ -67,7 +67,7 @@ the new cluster with --force.`,
 		if *dry && *yes {
 			return cli.Usage(cmd, "either --dry-run or --yes")
 		}
-		f, err := openBackup(args[0])
+		f, err := openBackup(c, args[0])
 		if err != nil {
 			return err
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/buildinfo"
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -47,7 +46,7 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 			c.Note("warning: " + err.Error())
 		}
 	}
-	file, err := os.Open(savedtext.ExpandHome(path))
+	file, err := c.OpenFile(path)
 	if err != nil {
 		return err
 	}
@@ -58,7 +57,7 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	}
 	defer r.Wipe()
 	out := describeRestore(r, f)
-	if err := readTombstones(f, r, &out); err != nil {
+	if err := readTombstones(c, f, r, &out); err != nil {
 		return err
 	}
 	opens := describeRestore(r, f).Opens // tombstones from after a rekey need the newer shares
@@ -70,11 +69,11 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	return err
 }
 
-func readTombstones(f *operatorcmd.RestoreFlags, r *snapshot.DisasterRestore, out *restoreReport) error {
+func readTombstones(c *cli.Env, f *operatorcmd.RestoreFlags, r *snapshot.DisasterRestore, out *restoreReport) error {
 	if f.Tombstones == "" {
 		return nil
 	}
-	file, err := os.Open(savedtext.ExpandHome(f.Tombstones))
+	file, err := c.OpenFile(f.Tombstones)
 	if err != nil {
 		return err
 	}

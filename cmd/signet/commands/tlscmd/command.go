@@ -57,7 +57,7 @@ nodes. The command never overwrites a file.`,
 		if err != nil {
 			return err
 		}
-		if err := issue(files, template, nil); err != nil {
+		if err := issue(c, files, template, nil); err != nil {
 			return err
 		}
 		return c.Print(result{files, files.CertFile, nil, template.NotAfter}, func(w io.Writer) error {
@@ -119,7 +119,7 @@ SPIFFE ID.`,
 		if err != nil {
 			return err
 		}
-		if err := issue(files, template, ca); err != nil {
+		if err := issue(c, files, template, ca); err != nil {
 			return err
 		}
 		return c.Print(result{files, ca.CertFile, hostsOf(template), template.NotAfter}, func(w io.Writer) error {

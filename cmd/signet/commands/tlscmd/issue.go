@@ -10,6 +10,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -74,7 +75,7 @@ func readCA(c *cli.Env, dir string) (*authority, error) {
 }
 
 // issue writes a new key and its certificate, or neither. Without a CA the certificate is self-signed.
-func issue(files pairFiles, template *x509.Certificate, ca *authority) error {
+func issue(c *cli.Env, files pairFiles, template *x509.Certificate, ca *authority) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
@@ -90,25 +91,19 @@ func issue(files pairFiles, template *x509.Certificate, ca *authority) error {
 	if err := os.MkdirAll(filepath.Dir(files.KeyFile), 0o755); err != nil {
 		return err
 	}
-	if err := createPEM(files.CertFile, 0o644, "CERTIFICATE", cert); err != nil {
+	if err := createPEM(c, cli.Output{Path: files.CertFile, Public: true}, "CERTIFICATE", cert); err != nil {
 		return err
 	}
-	if err = createPEM(files.KeyFile, 0o600, "PRIVATE KEY", private); err != nil {
+	if err = createPEM(c, cli.Output{Path: files.KeyFile}, "PRIVATE KEY", private); err != nil {
 		_ = os.Remove(files.CertFile)
 	}
 	return err
 }
 
-func createPEM(path string, mode fs.FileMode, label string, der []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if errors.Is(err, fs.ErrExist) {
-		return cli.UsageError(cli.Printable(path)+" exists already", "no file is overwritten: choose another --dir")
-	}
-	if err != nil {
-		return err
-	}
-	if err = errors.Join(pem.Encode(f, &pem.Block{Type: label, Bytes: der}), f.Sync(), f.Close()); err != nil {
-		_ = os.Remove(path)
+func createPEM(c *cli.Env, to cli.Output, label string, der []byte) error {
+	err := c.WriteOutput(to, func(w io.Writer) error { return pem.Encode(w, &pem.Block{Type: label, Bytes: der}) })
+	if cli.IsUsage(err) { // the file exists
+		return cli.UsageError(err.Error(), "no file is overwritten: choose another --dir")
 	}
 	return err
 }

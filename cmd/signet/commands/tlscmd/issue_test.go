@@ -16,7 +16,7 @@ func TestExpiredCAIsRefused(t *testing.T) {
 	files, _ := filesOf(dir, "ca")
 	ca, _ := newTemplate(day)
 	ca.IsCA, ca.NotAfter = true, time.Now().Add(-time.Minute)
-	if err := issue(files, ca, nil); err != nil {
+	if err := issue(new(cli.Env), files, ca, nil); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := readCA(&cli.Env{}, dir); err == nil || !wording.Says(t, err.Error(), "@expired-at") {

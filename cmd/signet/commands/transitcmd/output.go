@@ -3,10 +3,8 @@ package transitcmd
 import (
 	"errors"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -40,40 +38,15 @@ func (o *output) check() error {
 }
 
 // canDiscard reports whether stream can take back what was written.
-func (o *output) canDiscard() bool {
-	if *o.path != "" {
-		return true
-	}
-	f, _ := o.c.Stdout.(*os.File)
-	info, err := f.Stat()
-	return err == nil && info.Mode().IsRegular()
-}
+func (o *output) canDiscard() bool { return *o.path != "" || o.c.StdoutIsFile() }
 
 // stream runs write, and discards its output if it fails and canDiscard. binary keeps the output from a terminal.
 func (o *output) stream(binary bool, write func(io.Writer) error) error {
 	if format, _ := o.c.Format(); format == "json" && (*o.path == "" || o.cmd.Flags().Changed("output") || o.cmd.Flags().Changed("field")) {
 		return cli.Usage(o.cmd, "a stream and the file of --out are bytes, not JSON; leave out --field, and use -o table")
 	}
-	if *o.path != "" {
-		_, err := cli.SaveFile(*o.path, write)
-		return err
-	}
-	f, _ := o.c.Stdout.(*os.File)
-	if binary && f != nil && term.IsTerminal(int(f.Fd())) {
+	if binary && *o.path == "" && o.c.ToTerminal() {
 		return cli.Usage(o.cmd, "a stream is binary: give --out FILE, or redirect it")
 	}
-	if !o.canDiscard() {
-		return write(o.c.Stdout)
-	}
-	before, err := f.Stat()
-	if err != nil {
-		return err
-	}
-	if err = write(f); err != nil {
-		_, failed := f.Seek(before.Size(), io.SeekStart) // or the next write, such as with 2>&1, restores the length
-		if failed = errors.Join(failed, f.Truncate(before.Size())); failed != nil {
-			return errors.Join(err, failed)
-		}
-	}
-	return err
+	return o.c.WriteOutput(cli.Output{Path: *o.path, Discard: true}, write)
 }

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"os"
+
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+// An Output is where a command writes a file or a stream. By default, a file must be new, and gets mode 0600.
+type Output struct {
+	Path    string // empty for stdout
+	Public  bool   // a new file gets mode 0644, as far as the umask allows
+	Replace bool   // an existing file is replaced, and keeps its permissions
+	Discard bool   // if stdout is a file, a failure removes what was written to it
+}
+
+// WriteOutput runs write on an output. It first rejects an output that is one of the command's inputs, or that can't be
+// created. A file appears only when it is complete.
+func (c *Env) WriteOutput(to Output, write func(io.Writer) error) error {
+	if to.Path != "" {
+		return c.saveFile(to, write)
+	}
+
+	stdout, before := c.stdoutFile()
+	if err := c.checkNotInput(before); err != nil {
+		return err
+	}
+
+	err := write(c.Stdout)
+	if err == nil || !to.Discard || stdout == nil {
+		return err
+	}
+
+	// Without the seek, the next write, such as the error message with 2>&1, would restore the file's length.
+	_, seekErr := stdout.Seek(before.Size(), io.SeekStart)
+	if failed := errors.Join(seekErr, stdout.Truncate(before.Size())); failed != nil {
+		return errors.Join(err, failed)
+	}
+	return err
+}
+
+// StdoutIsFile reports whether stdout is redirected to a regular file.
+func (c *Env) StdoutIsFile() bool {
+	stdout, _ := c.stdoutFile()
+	return stdout != nil
+}
+
+// stdoutFile returns stdout if it is a regular file, and otherwise nil.
+func (c *Env) stdoutFile() (*os.File, os.FileInfo) {
+	stdout, _ := c.Stdout.(*os.File)
+	info, err := stdout.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, nil
+	}
+	return stdout, info
+}
+
+// An inputFile is a regular file that the command reads, and so must not write to.
+type inputFile struct {
+	name string
+	info os.FileInfo
+}
+
+// OpenFile opens a file for reading, and protects it from the command's output. Unlike OpenInput, it doesn't treat "-"
+// as stdin.
+func (c *Env) OpenFile(name string) (*os.File, error) {
+	// Opening a named pipe waits for its writer.
+	f, err := unlessInterrupted(c.interrupted, func() (*os.File, error) { return os.Open(savedtext.ExpandHome(name)) })
+	if err != nil {
+		return nil, err
+	}
+	if err := c.protectInput(name, f); err != nil {
+		_ = f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// protectInput records an input. If the command will print into that file, it fails now, before it has any effect.
+func (c *Env) protectInput(name string, f *os.File) error {
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+		c.inputs = append(c.inputs, inputFile{name, info})
+	}
+	if !c.printsResult {
+		return nil
+	}
+
+	_, stdout := c.stdoutFile()
+	return c.checkNotInput(stdout)
+}
+
+// checkNotInput compares files instead of names, so that it also detects links and redirections. The output may be nil.
+func (c *Env) checkNotInput(output os.FileInfo) error {
+	for _, input := range c.inputs {
+		if os.SameFile(input.info, output) {
+			return UsageError("the output is the same file as the input ("+Printable(InputName(input.name))+")",
+				"write the output to another file; if you used >, the shell has already emptied the input")
+		}
+	}
+	return nil
+}
