@@ -47,6 +47,8 @@ func readStreamHeader(in *cli.Input) (streamHeader, error) {
 	line, err := in.ReadLine()
 	format, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 	switch {
+	case errors.Is(err, context.Canceled):
+		return streamHeader{}, err
 	case err != nil:
 		return streamHeader{}, errStreamDamaged
 	case strings.HasSuffix(rest, "\r"):
@@ -92,6 +94,10 @@ func encryptStream(ctx context.Context, to *output, key streamKey, fill func(io.
 		h, dataKey, err := key.generate(ctx)
 		if err != nil {
 			return err
+		}
+		if h.binding == bindRSA {
+			to.c.Note("warning: " + cli.Printable(key.name) + " is an RSA key, so anyone with its public key can make a " +
+				"stream that decrypts; to detect forgeries, use an AES key, or also sign the stream")
 		}
 		return writeStream(w, h, dataKey, fill)
 	})
