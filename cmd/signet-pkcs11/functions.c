@@ -13,7 +13,7 @@ static CK_FUNCTION_LIST functions = {
 	YES(GetTokenInfo), YES(GetMechanismList), YES(GetMechanismInfo), YES(OpenSession), YES(CloseSession),
 	YES(CloseAllSessions), YES(GetSessionInfo), YES(Login), YES(Logout), YES(GetAttributeValue),
 	YES(FindObjectsInit), YES(FindObjects), YES(FindObjectsFinal), YES(SignInit), YES(Sign), YES(SignUpdate),
-	YES(SignFinal),
+	YES(SignFinal), YES(GetFunctionStatus), YES(CancelFunction),
 
 	NO(InitToken), NO(InitPIN), NO(SetPIN), NO(GetOperationState), NO(SetOperationState), NO(CreateObject),
 	NO(CopyObject), NO(DestroyObject), NO(GetObjectSize), NO(SetAttributeValue), NO(EncryptInit), NO(Encrypt),
@@ -22,7 +22,7 @@ static CK_FUNCTION_LIST functions = {
 	NO(SignRecover), NO(VerifyInit), NO(Verify), NO(VerifyUpdate), NO(VerifyFinal), NO(VerifyRecoverInit),
 	NO(VerifyRecover), NO(DigestEncryptUpdate), NO(DecryptDigestUpdate), NO(SignEncryptUpdate),
 	NO(DecryptVerifyUpdate), NO(GenerateKey), NO(GenerateKeyPair), NO(WrapKey), NO(UnwrapKey), NO(DeriveKey),
-	NO(SeedRandom), NO(GenerateRandom), NO(GetFunctionStatus), NO(CancelFunction), NO(WaitForSlotEvent),
+	NO(SeedRandom), NO(GenerateRandom), NO(WaitForSlotEvent),
 };
 
 __attribute__((visibility("default"))) CK_RV C_GetFunctionList(CK_FUNCTION_LIST **list) {

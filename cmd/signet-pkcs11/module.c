@@ -113,9 +113,16 @@ static CK_RV fetch_list(struct request request, struct buffer data, CK_ULONG *ou
 // PKCS #11 pads text with spaces, and doesn't terminate it.
 #define SET_TEXT(field, text) memcpy(memset(field, ' ', sizeof(field)), text, sizeof(text) - 1)
 
+// A caller must supply either all four mutex functions or none (PKCS #11, section 5.4).
+static bool lacks_some_mutex_functions(const CK_C_INITIALIZE_ARGS *args) {
+	bool any = args->CreateMutex || args->DestroyMutex || args->LockMutex || args->UnlockMutex;
+	bool all = args->CreateMutex && args->DestroyMutex && args->LockMutex && args->UnlockMutex;
+	return any && !all;
+}
+
 CK_RV C_Initialize(void *arguments) {
 	const CK_C_INITIALIZE_ARGS *args = arguments;
-	if (args && args->pReserved) return CKR_ARGUMENTS_BAD;
+	if (args && (args->pReserved || lacks_some_mutex_functions(args))) return CKR_ARGUMENTS_BAD;
 	if (args && args->CreateMutex && !(args->flags & CKF_OS_LOCKING_OK)) return CKR_CANT_LOCK;
 	lock();
 	CK_RV rv = initialized_by == getpid() ? CKR_CRYPTOKI_ALREADY_INITIALIZED : agent_locate();
@@ -148,7 +155,12 @@ CK_RV C_GetInfo(CK_INFO *info) {
 
 CK_RV C_GetSlotList(CK_BBOOL with_token, CK_SLOT_ID *slots, CK_ULONG *count) {
 	(void)with_token; // Every slot has a token.
-	return fetch_list((struct request){.operation = OP_SLOTS}, (struct buffer){0}, slots, count);
+	CK_RV rv = fetch_list((struct request){.operation = OP_SLOTS}, (struct buffer){0}, slots, count);
+	if (rv != CKR_DEVICE_ERROR) return rv;
+
+	// Without an agent, there are no slots. After an error, p11-kit's proxy would disable all other modules too.
+	*count = 0;
+	return CKR_OK;
 }
 
 CK_RV C_GetTokenInfo(CK_SLOT_ID slot, CK_TOKEN_INFO *info) {
@@ -223,7 +235,7 @@ CK_RV C_CloseAllSessions(CK_SLOT_ID slot) {
 		if (sessions[i].slot == slot) close_session(&sessions[i]);
 	}
 	unlock();
-	return CKR_OK;
+	return check_slot(slot) == CKR_SLOT_ID_INVALID ? CKR_SLOT_ID_INVALID : CKR_OK; // It succeeds without an agent.
 }
 
 CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO *info) {
@@ -237,8 +249,12 @@ CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO *info) {
 
 // The socket's permissions control access, so any PIN is accepted from tools that insist on one.
 CK_RV C_Login(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_BYTE *pin, CK_ULONG pin_size) {
-	(void)user, (void)pin, (void)pin_size;
-	return C_GetSessionInfo(handle, &(CK_SESSION_INFO){0});
+	(void)pin, (void)pin_size;
+	CK_RV rv = C_GetSessionInfo(handle, &(CK_SESSION_INFO){0});
+	if (rv != CKR_OK) return rv;
+
+	bool known = user == CKU_SO || user == CKU_USER || user == CKU_CONTEXT_SPECIFIC;
+	return known ? CKR_OK : CKR_USER_TYPE_INVALID;
 }
 
 CK_RV C_Logout(CK_SESSION_HANDLE handle) { return C_GetSessionInfo(handle, &(CK_SESSION_INFO){0}); }
@@ -354,3 +370,11 @@ CK_RV C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE *signature, CK_ULONG *size) 
 	CK_RV rv = acquire(handle, &s);
 	return rv == CKR_OK ? release(s, sign(s, s->message, signature, size)) : rv;
 }
+
+// These two functions are obsolete, and have a fixed result (PKCS #11, section 5.15).
+CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE handle) {
+	(void)handle;
+	return initialized_by ? CKR_FUNCTION_NOT_PARALLEL : CKR_CRYPTOKI_NOT_INITIALIZED;
+}
+
+CK_RV C_CancelFunction(CK_SESSION_HANDLE handle) { return C_GetFunctionStatus(handle); }

@@ -121,8 +121,21 @@ static void check_attributes(void) {
 	WANT(CKR_BUFFER_TOO_SMALL, C_GetAttributeValue(k.session, k.handle, a + 2, 1));
 	WANT(CKR_ATTRIBUTE_TYPE_INVALID, C_GetAttributeValue(k.session, k.handle, a + 3, 1));
 	WANT(CKR_OBJECT_HANDLE_INVALID, C_GetAttributeValue(k.session, 0, a, 1));
+	CK_ATTRIBUTE standard[] = {{CKA_START_DATE, NULL, 0}, {CKA_KEY_GEN_MECHANISM, NULL, 0}, {CKA_COPYABLE, NULL, 0}};
+	OK(C_GetAttributeValue(k.session, k.handle, standard, 3));
+	CK_ATTRIBUTE allowed = {CKA_ALLOWED_MECHANISMS, NULL, 0};
+	WANT(CKR_ATTRIBUTE_TYPE_INVALID, C_GetAttributeValue(k.session, k.handle, &allowed, 1));
 	CK_ATTRIBUTE huge = {CKA_ID, input, sizeof input};
 	WANT(CKR_ATTRIBUTE_VALUE_INVALID, C_FindObjectsInit(k.session, &huge, 1));
+}
+
+static void check_mechanisms(void) {
+	CK_MECHANISM_INFO info;
+	OK(C_GetMechanismInfo(EC, CKM_ECDSA, &info));
+	WANT(CKF_SIGN | CKF_EC_F_P | CKF_EC_NAMEDCURVE | CKF_EC_UNCOMPRESS, info.flags);
+	OK(C_GetMechanismInfo(RSA, CKM_SHA256, &info));
+	WANT(0, info.flags);
+	WANT(CKR_MECHANISM_INVALID, C_GetMechanismInfo(RSA, CKM_SHA_1, &info));
 }
 
 static void check_sessions(void) {
@@ -139,6 +152,10 @@ static void check_sessions(void) {
 	WANT(CKR_SESSION_COUNT, C_OpenSession(EC, CKF_SERIAL_SESSION, NULL, NULL, &session));
 	WANT(CKR_SESSION_HANDLE_INVALID, C_Login(stale, CKU_USER, NULL, 0));
 	OK(C_Login(session, CKU_USER, NULL, 0));
+	WANT(CKR_USER_TYPE_INVALID, C_Login(session, 77, NULL, 0));
+	WANT(CKR_FUNCTION_NOT_PARALLEL, C_GetFunctionStatus(session));
+	WANT(CKR_FUNCTION_NOT_PARALLEL, C_CancelFunction(session));
+	WANT(CKR_SLOT_ID_INVALID, C_CloseAllSessions(3));
 	OK(C_CloseAllSessions(EC));
 	WANT(CKR_SESSION_HANDLE_INVALID, C_Logout(session));
 }
@@ -174,9 +191,13 @@ int main(void) {
 	WANT(CKR_FUNCTION_NOT_SUPPORTED, list->C_DecryptInit(1, NULL, 1));
 	WANT(CKR_CRYPTOKI_NOT_INITIALIZED, C_CloseSession(1));
 	WANT(CKR_ARGUMENTS_BAD, C_Initialize(&(CK_C_INITIALIZE_ARGS){.pReserved = input}));
-	WANT(CKR_CANT_LOCK, C_Initialize(&(CK_C_INITIALIZE_ARGS){.CreateMutex = (CK_CREATEMUTEX)C_Finalize}));
+	CK_C_INITIALIZE_ARGS locking = {.DestroyMutex = C_Finalize, .LockMutex = C_Finalize, .UnlockMutex = C_Finalize};
+	WANT(CKR_ARGUMENTS_BAD, C_Initialize(&locking));
+	locking.CreateMutex = (CK_CREATEMUTEX)C_Finalize;
+	WANT(CKR_CANT_LOCK, C_Initialize(&locking));
 	OK(C_Initialize(NULL));
 	WANT(CKR_CRYPTOKI_ALREADY_INITIALIZED, C_Initialize(NULL));
+	check_mechanisms();
 	check_sessions();
 	check_attributes();
 	check_bad_input();
@@ -191,6 +212,10 @@ int main(void) {
 	struct key k = {0, 1};
 	OK(C_OpenSession(EC, CKF_SERIAL_SESSION, NULL, NULL, &k.session));
 	WANT(CKR_DEVICE_ERROR, sign(k, CKM_ECDSA, NULL, 32));
+	OK(C_CloseAllSessions(EC));
+	CK_ULONG slot, slots = 1;
+	OK(C_GetSlotList(CK_TRUE, &slot, &slots));
+	WANT(0, slots);
 	printf("%d", signatures);
 	return 0;
 }

@@ -83,11 +83,7 @@ func (a *Agent) dispatch(ctx context.Context, request []byte) ([]byte, result) {
 	case opMechanisms:
 		return ulongs(abilitiesOf(k.view.Load().offered.Public()).mechanisms...), ckrOK
 	case opMechanism:
-		can := abilitiesOf(k.view.Load().offered.Public())
-		if !slices.Contains(can.mechanisms, h.Type) {
-			return nil, ckrMechanismInvalid
-		}
-		return ulongs(uint64(can.bits), uint64(can.bits), ckfSign), ckrOK
+		return abilitiesOf(k.view.Load().offered.Public()).mechanismInfo(h.Type)
 	case opFind:
 		return a.find(ctx, k, data)
 	case opAttribute:

@@ -24,43 +24,55 @@ const (
 	ckkRSA, ckkEC, ckkEdwards                   = 0, 3, 0x40
 	ckcX509                                     = 0
 
-	ckaClass              = 0x000
-	ckaToken              = 0x001
-	ckaPrivate            = 0x002
-	ckaLabel              = 0x003
-	ckaValue              = 0x011
-	ckaCertificateType    = 0x080
-	ckaIssuer             = 0x081
-	ckaSerialNumber       = 0x082
-	ckaTrusted            = 0x086
-	ckaKeyType            = 0x100
-	ckaSubject            = 0x101
-	ckaID                 = 0x102
-	ckaSensitive          = 0x103
-	ckaEncrypt            = 0x104
-	ckaDecrypt            = 0x105
-	ckaWrap               = 0x106
-	ckaUnwrap             = 0x107
-	ckaSign               = 0x108
-	ckaSignRecover        = 0x109
-	ckaVerify             = 0x10a
-	ckaVerifyRecover      = 0x10b
-	ckaDerive             = 0x10c
-	ckaModulus            = 0x120
-	ckaModulusBits        = 0x121
-	ckaPublicExponent     = 0x122
-	ckaPrivateExponent    = 0x123
-	ckaCoefficient        = 0x128
-	ckaPublicKeyInfo      = 0x129
-	ckaExtractable        = 0x162
-	ckaLocal              = 0x163
-	ckaNeverExtractable   = 0x164
-	ckaAlwaysSensitive    = 0x165
-	ckaModifiable         = 0x170
-	ckaECParams           = 0x180
-	ckaECPoint            = 0x181
-	ckaAlwaysAuthenticate = 0x202
-	ckaAllowedMechanisms  = 0x40000600
+	ckaClass               = 0x000
+	ckaToken               = 0x001
+	ckaPrivate             = 0x002
+	ckaLabel               = 0x003
+	ckaValue               = 0x011
+	ckaCertificateType     = 0x080
+	ckaIssuer              = 0x081
+	ckaSerialNumber        = 0x082
+	ckaTrusted             = 0x086
+	ckaCertificateCategory = 0x087
+	ckaJavaSecurityDomain  = 0x088
+	ckaURL                 = 0x089
+	ckaSubjectKeyHash      = 0x08a
+	ckaIssuerKeyHash       = 0x08b
+	ckaKeyType             = 0x100
+	ckaSubject             = 0x101
+	ckaID                  = 0x102
+	ckaSensitive           = 0x103
+	ckaEncrypt             = 0x104
+	ckaDecrypt             = 0x105
+	ckaWrap                = 0x106
+	ckaUnwrap              = 0x107
+	ckaSign                = 0x108
+	ckaSignRecover         = 0x109
+	ckaVerify              = 0x10a
+	ckaVerifyRecover       = 0x10b
+	ckaDerive              = 0x10c
+	ckaStartDate           = 0x110
+	ckaEndDate             = 0x111
+	ckaModulus             = 0x120
+	ckaModulusBits         = 0x121
+	ckaPublicExponent      = 0x122
+	ckaPrivateExponent     = 0x123
+	ckaCoefficient         = 0x128
+	ckaPublicKeyInfo       = 0x129
+	ckaExtractable         = 0x162
+	ckaLocal               = 0x163
+	ckaNeverExtractable    = 0x164
+	ckaAlwaysSensitive     = 0x165
+	ckaKeyGenMechanism     = 0x166
+	ckaModifiable          = 0x170
+	ckaCopyable            = 0x171
+	ckaDestroyable         = 0x172
+	ckaECParams            = 0x180
+	ckaECPoint             = 0x181
+	ckaAlwaysAuthenticate  = 0x202
+	ckaWrapWithTrusted     = 0x210
+
+	ckUnavailableInformation = ^uint64(0)
 )
 
 type attributes map[uint64][]byte // attribute type → value
@@ -73,7 +85,16 @@ type object struct {
 
 // newObject derives the handle from the object's DER encoding, so that it stays valid when the agent restarts.
 func newObject(class uint64, der []byte, sets ...attributes) object {
-	values := attributes{ckaClass: ulongs(class), ckaToken: {1}, ckaPrivate: {0}, ckaModifiable: {0}}
+	values := attributes{
+		ckaClass:       ulongs(class),
+		ckaToken:       {1},
+		ckaPrivate:     {0},
+		ckaModifiable:  {0},
+		ckaCopyable:    {0},
+		ckaDestroyable: {0},
+		ckaStartDate:   {},
+		ckaEndDate:     {},
+	}
 	for _, set := range sets {
 		maps.Copy(values, set)
 	}
@@ -97,15 +118,22 @@ func objectsOf(name string, public crypto.PublicKey, chain string) ([]object, er
 	}
 	identity := attributes{ckaID: idOf(spki), ckaLabel: []byte(name)}
 	// The attributes about a key's history are false, because the key may have been imported.
-	common := attributes{ckaPublicKeyInfo: spki, ckaSubject: {}, ckaDerive: {0}, ckaLocal: {0}}
+	// CKA_ALLOWED_MECHANISMS is absent, because pkcs11-provider would use PSS only if it listed mechanisms that hash.
+	common := attributes{
+		ckaPublicKeyInfo:   spki,
+		ckaSubject:         {},
+		ckaDerive:          {0},
+		ckaLocal:           {0},
+		ckaKeyGenMechanism: ulongs(ckUnavailableInformation),
+	}
 	objects := []object{
 		newObject(ckoPrivateKey, spki, identity, material, common, attributes{
 			ckaSign: {1}, ckaSignRecover: {0}, ckaDecrypt: {0}, ckaUnwrap: {0}, ckaAlwaysAuthenticate: {0},
 			ckaSensitive: {1}, ckaExtractable: {0}, ckaAlwaysSensitive: {0}, ckaNeverExtractable: {0},
-			ckaAllowedMechanisms: ulongs(abilitiesOf(public).mechanisms...),
+			ckaWrapWithTrusted: {0},
 		}),
 		newObject(ckoPublicKey, spki, identity, material, common, attributes{
-			ckaVerify: {0}, ckaVerifyRecover: {0}, ckaEncrypt: {0}, ckaWrap: {0},
+			ckaVerify: {0}, ckaVerifyRecover: {0}, ckaEncrypt: {0}, ckaWrap: {0}, ckaTrusted: {0},
 		}),
 	}
 	for block, rest := pem.Decode([]byte(chain)); block != nil; block, rest = pem.Decode(rest) {
@@ -120,6 +148,12 @@ func objectsOf(name string, public crypto.PublicKey, chain string) ([]object, er
 		objects = append(objects, newObject(ckoCertificate, slices.Concat(spki, cert.Raw), identity, attributes{
 			ckaCertificateType: ulongs(ckcX509), ckaTrusted: {0}, ckaValue: cert.Raw,
 			ckaSubject: cert.RawSubject, ckaIssuer: cert.RawIssuer, ckaSerialNumber: serial,
+			ckaPublicKeyInfo:       cert.RawSubjectPublicKeyInfo,
+			ckaCertificateCategory: ulongs(0), // unspecified
+			ckaJavaSecurityDomain:  ulongs(0), // unspecified
+			ckaURL:                 {},
+			ckaSubjectKeyHash:      {},
+			ckaIssuerKeyHash:       {},
 		}))
 	}
 	return objects, nil

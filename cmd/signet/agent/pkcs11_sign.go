@@ -23,7 +23,10 @@ const (
 	ckmECDSA      = 0x1041
 	ckmEdDSA      = 0x1057
 
-	ckfSign = 0x800
+	ckfSign           = 0x800
+	ckfECPrimeField   = 0x100000
+	ckfECNamedCurve   = 0x800000
+	ckfECUncompressed = 0x1000000
 )
 
 type abilities struct {
@@ -41,6 +44,25 @@ func abilitiesOf(public crypto.PublicKey) abilities {
 		return abilities{[]uint64{ckmECDSA}, "CKM_ECDSA", bits, (bits + 7) / 8 * 2}
 	}
 	return abilities{[]uint64{ckmEdDSA}, "CKM_EDDSA", 255, ed25519.SignatureSize}
+}
+
+// mechanismInfo returns a CK_MECHANISM_INFO.
+func (can abilities) mechanismInfo(mechanism uint64) ([]byte, result) {
+	if slices.Contains(can.mechanisms, mechanism) {
+		flags := uint64(ckfSign)
+		if mechanism == ckmECDSA {
+			flags |= ckfECPrimeField | ckfECNamedCurve | ckfECUncompressed
+		}
+		return ulongs(uint64(can.bits), uint64(can.bits), flags), ckrOK
+	}
+
+	// Java uses PSS only if the token knows the digest in its parameters. Without flags, no tool tries to hash with it.
+	for _, known := range rsaHashes {
+		if known.mechanism == mechanism && slices.Contains(can.mechanisms, ckmRSAPKCSPSS) {
+			return ulongs(0, 0, 0), ckrOK
+		}
+	}
+	return nil, ckrMechanismInvalid
 }
 
 // rsaHashes has each hash function's numbers in PKCS #11, and the last number of its object identifier.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -73,6 +74,10 @@ func (a *Agent) signSSH(ctx context.Context, body []byte) (string, *ssh.Signatur
 	if k == nil {
 		return "an SSH key", nil, errors.New("the agent doesn't serve this key; list its keys with: ssh-add -L")
 	}
+	if unknown := request.Flags &^ (sshFlagSHA256 | sshFlagSHA512); unknown != 0 {
+		return k.String(), nil, fmt.Errorf("the tool sent the unsupported flags %#x", unknown)
+	}
+
 	algorithm := signer.PublicKey().Type()
 	switch {
 	case algorithm != ssh.KeyAlgoRSA:
