@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -25,16 +26,20 @@ const (
 
 // An Agent serves a fixed list of keys. It is safe for concurrent use.
 type Agent struct {
+	source  Source
 	transit client.Transit
 	keys    []*key // the index is the PKCS #11 slot
 	report  func(what string, err error)
 	budget  *semaphore.Weighted // the bytes of requestBudget, shared by both sockets
 }
 
-// New reads the keys, and fails if tools can't use one of them. Neither protocol can carry an error message, so the
-// agent later passes each error to report, along with a description of what failed.
-func New(ctx context.Context, transit client.Transit, refs []Ref, report func(what string, err error)) (*Agent, error) {
-	a := &Agent{transit: transit, report: report, budget: semaphore.NewWeighted(requestBudget)}
+// New reads the keys, and fails if tools can't use one of them. SSH and PKCS #11 can't carry an error message, so
+// the agent later passes each error to report, along with a description of what failed.
+func New(
+	ctx context.Context, cl *client.Client, source Source, refs []Ref, report func(what string, err error),
+) (*Agent, error) {
+	transit := cl.Transit(source.Mount)
+	a := &Agent{source: source, transit: transit, report: report, budget: semaphore.NewWeighted(requestBudget)}
 	for _, ref := range refs {
 		k := &key{Ref: ref, label: ref.Name}
 		if slices.ContainsFunc(refs, func(other Ref) bool { return other.Name == ref.Name && other != ref }) {
@@ -55,8 +60,15 @@ func New(ctx context.Context, transit client.Transit, refs []Ref, report func(wh
 // ServeSSH handles the ssh-agent protocol until the listener is closed. Open connections end with ctx.
 func (a *Agent) ServeSSH(ctx context.Context, l net.Listener) { a.serve(ctx, l, a.handleSSH) }
 
-// ServePKCS11 is like ServeSSH, for the requests of the PKCS #11 module.
-func (a *Agent) ServePKCS11(ctx context.Context, l net.Listener) { a.serve(ctx, l, a.handlePKCS11) }
+// ServePKCS11 is like ServeSSH, for the requests of the PKCS #11 module and of an [OpenPGPClient].
+func (a *Agent) ServePKCS11(ctx context.Context, l net.Listener) {
+	a.serve(ctx, l, func(ctx context.Context, request []byte) []byte {
+		if body, ok := bytes.CutPrefix(request, []byte(openPGPPrefix)); ok {
+			return a.handleOpenPGP(ctx, body)
+		}
+		return a.handlePKCS11(ctx, request)
+	})
+}
 
 // A handler returns the response to a request. It responds to an empty request with its protocol's failure.
 type handler func(ctx context.Context, request []byte) []byte
@@ -87,7 +99,7 @@ func (a *Agent) serve(ctx context.Context, l net.Listener, handle handler) {
 	}
 }
 
-// exchange handles one request. In both protocols, each message follows its length as a big-endian uint32.
+// exchange handles one request. In all protocols, each message follows its length as a big-endian uint32.
 func (a *Agent) exchange(ctx context.Context, conn net.Conn, in io.Reader, handle handler) error {
 	var size uint32
 	_ = conn.SetDeadline(time.Time{})
@@ -101,6 +113,10 @@ func (a *Agent) exchange(ctx context.Context, conn net.Conn, in io.Reader, handl
 	}
 
 	_ = conn.SetWriteDeadline(time.Now().Add(transferTimeout))
-	_, err = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(response))), response...))
+	_, err = conn.Write(withLength(response))
 	return err
+}
+
+func withLength(message []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...)
 }

@@ -1,5 +1,5 @@
 // Package agent serves keys in Signet to local programs, through the ssh-agent protocol and through the protocol of
-// the PKCS #11 module in cmd/signet-pkcs11.
+// the PKCS #11 module in cmd/signet-pkcs11. On the module's socket, it also signs for signet-gpg (openpgp.go).
 //
 // It never has a private key, and it never decides whether a key may sign. Each signature is a request to the cluster,
 // which checks the policy and the key's state, and writes the audit record.

@@ -35,6 +35,9 @@ type key struct {
 	Ref
 	label string // the name, with the version if the name is given more than once
 	view  atomic.Pointer[view]
+
+	// openPGPVersion is a second version that PinForApproval has pinned for OpenPGP signatures, or 0.
+	openPGPVersion int
 }
 
 // A view is the immutable result of reading a key.
@@ -98,16 +101,30 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 }
 
 // PinForApproval makes each key that has an approval rule keep offering its current version, because an approval
-// covers only one version. It returns those versions. Call it before the agent starts serving.
-func (a *Agent) PinForApproval() (pinned []Ref) {
+// covers only one version. It returns those versions, and the ones that make OpenPGP signatures if they differ. Call it
+// before the agent starts serving.
+func (a *Agent) PinForApproval(ctx context.Context) (pinned []Ref, _ error) {
 	for _, k := range a.keys {
-		if v := k.view.Load(); v.hasRule {
-			if k.Version = v.offered.Version(); !slices.Contains(pinned, k.Ref) {
-				pinned = append(pinned, k.Ref)
+		v := k.view.Load()
+		if !v.hasRule {
+			continue
+		}
+
+		namedVersion := k.Version != 0
+		k.Version = v.offered.Version()
+		if !namedVersion && len(v.versions) > 1 {
+			if err := a.pinOpenPGP(ctx, k); err != nil {
+				return nil, err
+			}
+		}
+
+		for _, number := range []int{k.Version, k.openPGPVersion} {
+			if ref := (Ref{Name: k.Name, Version: number}); number != 0 && !slices.Contains(pinned, ref) {
+				pinned = append(pinned, ref)
 			}
 		}
 	}
-	return pinned
+	return pinned, nil
 }
 
 // offer returns the version to list. It reads the key again, so that a new version or certificate takes effect

@@ -24,7 +24,7 @@ type echoAgent struct {
 func newEchoAgent(t *testing.T) *echoAgent {
 	a := &echoAgent{t: t}
 	var err error
-	a.Agent, err = New(t.Context(), client.Transit{}, nil, func(_ string, err error) { a.reported = err })
+	a.Agent, err = New(t.Context(), new(client.Client), Source{}, nil, func(_ string, err error) { a.reported = err })
 	a.must(err)
 	return a
 }

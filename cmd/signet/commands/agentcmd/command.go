@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,7 @@ type options struct {
 	roleIDFile, secretIDFile string
 	reason                   string
 	signatures               wire.Int
+	gpgKey                   string // the command's default for SIGNET_GPG_KEY
 }
 
 // NewCommand returns "signet agent".
@@ -35,15 +37,16 @@ func NewCommand(c *cli.Env) *cobra.Command {
 		Use:   "agent --key NAME [-- COMMAND]",
 		Short: "let ssh, git, OpenSSL, and other tools sign with keys in Signet",
 		Long: `Serves the named keys on two private Unix sockets: one for the ssh-agent
-protocol, and one for Signet's PKCS #11 module. It isn't a proxy or a template
-engine like Vault Agent.
+protocol, and one for Signet's PKCS #11 module and signet-gpg. It isn't a proxy
+or a template engine like Vault Agent.
 
 With a COMMAND, the agent runs it with SSH_AUTH_SOCK and SIGNET_AGENT_SOCK set,
 passes signals on to it, and exits with its exit code. Without one, the agent
 prints the two variables and runs until you stop it.
 
 For each key, you need the read capability on transit/keys/NAME, and update on
-transit/sign/NAME. If a tool can't sign, the agent prints the reason.
+transit/sign/NAME. For signet-gpg, you also need read on
+transit/keys/NAME/openpgp. If a tool can't sign, the agent prints the reason.
 
 With --ask, the agent requests approval for each key that has an approval rule,
 and starts the command once all requests are approved. It keeps offering the
@@ -92,13 +95,18 @@ approved key versions, and cancels the requests when the command ends.`,
 			return err
 		}
 		defer cl.Close()
-		a, err := agent.New(ctx, cl.Transit(*mount), refs, func(what string, err error) {
+		source := agent.Source{Addresses: client.FromEnvironment().Addresses, Mount: *mount}
+		a, err := agent.New(ctx, cl, source, refs, func(what string, err error) {
 			c.Report(cli.WithPrefix(what, o.explain(err)))
 		})
 		if err != nil {
 			return o.explain(err)
 		}
-		asks := approvalsFor(c, a, o, command)
+		asks, err := approvalsFor(ctx, c, a, o, command)
+		if err != nil {
+			return err
+		}
+		o.gpgKey = onlyKey(*mount, refs)
 		return run(ctx, c, a, o, command, func(start func() error) error {
 			if len(asks) == 0 {
 				return start()
@@ -121,14 +129,21 @@ func (o options) explain(err error) error {
 type gate func(start func() error) error
 
 // approvalsFor returns the requests of --ask, and pins their key versions in the agent.
-func approvalsFor(c *cli.Env, a *agent.Agent, o options, command []string) (asks []approvalcmd.Ask) {
+func approvalsFor(
+	ctx context.Context, c *cli.Env, a *agent.Agent, o options, command []string,
+) (asks []approvalcmd.Ask, _ error) {
 	if o.reason == "" {
-		return nil
+		return nil, nil
 	}
 	if _, err := exec.LookPath(command[0]); err != nil {
-		return nil // let the command fail to start now, and not after people have approved
+		return nil, nil // let the command fail to start now, and not after people have approved
 	}
-	for _, ref := range a.PinForApproval() {
+
+	pinned, err := a.PinForApproval(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, ref := range pinned {
 		asks = append(asks, approvalcmd.Ask{Key: ref.Name, ApprovalRequest: wire.ApprovalRequest{
 			Reason: wire.StringOf(o.reason), KeyVersion: wire.IntOf(ref.Version), Signatures: cmp.Or(o.signatures, wire.IntOf(1)),
 		}})
@@ -136,7 +151,16 @@ func approvalsFor(c *cli.Env, a *agent.Agent, o options, command []string) (asks
 	if len(asks) == 0 {
 		c.Note("warning: none of the keys has an approval rule, so nobody was asked")
 	}
-	return asks
+	return asks, nil
+}
+
+// onlyKey returns MOUNT/NAME if all refs name the same key, and otherwise "".
+func onlyKey(mount string, refs []agent.Ref) string {
+	name := refs[0].Name
+	if slices.ContainsFunc(refs, func(ref agent.Ref) bool { return ref.Name != name }) {
+		return ""
+	}
+	return path.Join(mount, name)
 }
 
 func parseKeys(values []string) (refs []agent.Ref, err error) {

@@ -76,6 +76,9 @@ func run(ctx context.Context, c *cli.Env, a *agent.Agent, o options, command []s
 		go socket.serve(serving, listener)
 	}
 	if len(command) > 0 {
+		if o.gpgKey != "" && os.Getenv("SIGNET_GPG_KEY") == "" {
+			variables["SIGNET_GPG_KEY"] = o.gpgKey
+		}
 		return whenAllowed(func() error { return runCommand(ctx, c, command, variables) })
 	}
 	if err := c.Print(variables, cli.Lines(exports)); err != nil {

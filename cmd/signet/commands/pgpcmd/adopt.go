@@ -146,11 +146,7 @@ func (k key) prepareRevocation(ctx context.Context, cert *pgp.Certificate, data 
 		if err != nil || v.own.PublicKey.IsSubkey {
 			return err
 		}
-		s, err := k.signer(ctx, v)
-		if err != nil {
-			return err
-		}
-		revocation, err := s.revocation(ctx)
+		revocation, err := k.signer(v).revocation(ctx)
 		if err == nil {
 			_, err = k.store(ctx, cert.Binary, revocation)
 		}

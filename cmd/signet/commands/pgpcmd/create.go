@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/pgpdigest"
 	"github.com/signet-kms/signet/seal/pgp"
 )
 
@@ -102,7 +103,9 @@ func (k key) create(ctx context.Context, c *cli.Env, remote *client.Signer, user
 	if err != nil {
 		return data, err
 	}
-	s := newSigner(remote, public)
+	s := newSigner(func(ctx context.Context, header pgpdigest.Header, digest []byte) ([]byte, error) {
+		return remote.SignContext(ctx, digest, header.Prehash())
+	}, public)
 	lifetime, err := s.lifetime(ttl)
 	if err != nil {
 		return data, err

@@ -3,7 +3,6 @@ package pgpcmd
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"crypto/ecdsa"
 	"errors"
 	"fmt"
@@ -23,8 +22,12 @@ import (
 	"github.com/signet-kms/signet/seal/pgp"
 )
 
-const gpgHelp = `signet-gpg stands in for gpg in git and rpmsign, and signs with a key in Signet.
-It uses the same environment variables and login as signet.
+const gpgHelp = `signet-gpg stands in for gpg in git, rpmsign, and release tools, and signs with
+a key in Signet. Under "signet agent", it signs through the agent. Otherwise, it
+uses the same environment variables and login as signet.
+
+It accepts abbreviated options, and ignores the common options of gpg that can't
+change a signature, such as --batch, --homedir, and --pinentry-mode.
 
 Usage:
   signet-gpg -u [MOUNT/]KEY --detach-sign [--armor] [-o FILE] [FILE]
@@ -34,7 +37,13 @@ Usage:
 Flags:
 `
 
-const keyNameHint = "use the key's name in Signet: set user.signingkey for git, %_gpg_name for rpmsign, or pass -u KEY"
+// gpgVersion begins with the line from which tools decide which options to pass.
+const gpgVersion = `gpg (GnuPG) 2.2.0
+This is signet-gpg, which accepts the signing options of that version of GnuPG.
+`
+
+const keyNameHint = "use the key's name in Signet: pass -u KEY, " +
+	"or set user.signingkey for git, %_gpg_name for rpmsign, or SIGNET_GPG_KEY"
 
 // IsGPG reports whether a program with the given os.Args[0] should act as signet-gpg. rpmsign passes "gpg" there,
 // whichever file it runs.
@@ -55,7 +64,7 @@ func RunGPG(c *cli.Env, args []string) int {
 			gpgCode, err = runRealGPG(cmd.Context(), c, args)
 			return err
 		}
-		return signAsGPG(c, cmd, args)
+		return actAsGPG(c, cmd, args)
 	}}
 	code := c.Execute(cmd, []string{}) // it would apply signet's own spelling rules to the arguments
 	return cmp.Or(code, gpgCode)
@@ -84,107 +93,92 @@ func runRealGPG(ctx context.Context, c *cli.Env, args []string) (int, error) {
 	return 0, errors.New("verifying a signature needs gpg, which is not on the PATH; install GnuPG")
 }
 
-// gpgOptions are the options of gpg that signet-gpg supports.
-type gpgOptions struct {
-	users                               []string
-	defaultKey, digest, input           string
-	detach, cleartext, armor, overwrite bool
-	statusFD                            int
-	hash                                crypto.Hash
-	out                                 output
+func sameFile(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(x, y)
 }
 
-func (o *gpgOptions) flags() *pflag.FlagSet {
-	f := pflag.NewFlagSet("signet-gpg", pflag.ContinueOnError)
-	f.SetOutput(io.Discard)
-	f.StringArrayVarP(&o.users, "local-user", "u", nil, "sign with this `key` in Signet")
-	f.StringVar(&o.defaultKey, "default-key", "", "sign with this `key` if there is no -u")
-	f.BoolVarP(&o.detach, "detach-sign", "b", false, "make a detached signature")
-	f.BoolVar(&o.cleartext, "clearsign", false, "make a cleartext signature")
-	f.BoolVar(&o.cleartext, "clear-sign", false, "same as --clearsign")
-	f.BoolVarP(&o.armor, "armor", "a", false, "write ASCII armor")
-	f.BoolFunc("no-armor", "write binary data (default)", func(string) error { o.armor = false; return nil })
-	f.StringVarP(&o.out.path, "output", "o", "", "write to this `file` (default: FILE.sig, FILE.asc, or stdout)")
-	f.BoolVar(&o.overwrite, "yes", false, "replace the output file if it exists")
-	f.StringVar(&o.digest, "digest-algo", "SHA512", "`hash` to use: SHA256, SHA384, or SHA512")
-	f.IntVar(&o.statusFD, "status-fd", 0, "write status lines to file descriptor `N`, which must be 1 or 2")
-	// These ask for what signet-gpg always does.
-	for name, short := range map[string]string{"sign": "s", "quiet": "q", "batch": "", "no-tty": "", "no-verbose": "", "no-secmem-warning": ""} {
-		f.BoolP(name, short, false, "")
-		f.Lookup(name).Hidden = true
-	}
-	return f
-}
-
-// complete checks the parsed options, and applies gpg's defaults.
-func (o *gpgOptions) complete(cmd *cobra.Command, files []string) error {
-	if len(o.users) == 0 {
-		o.users = []string{o.defaultKey}
-	}
-	o.hash = map[string]crypto.Hash{"SHA256": crypto.SHA256, "SHA384": crypto.SHA384, "SHA512": crypto.SHA512}[strings.ToUpper(o.digest)]
-	switch {
-	case o.detach == o.cleartext:
-		return cli.Usage(cmd, "signet-gpg needs exactly one of --detach-sign, --clearsign, and --verify")
-	case len(o.users) > 1 || len(files) > 1:
-		return cli.Usage(cmd, "signet-gpg signs one file with one key at a time")
-	case o.users[0] == "" || strings.ContainsAny(o.users[0], " <@!"):
-		return cli.UsageError("signet-gpg needs the name of a key, and can't look one up by user ID or fingerprint", keyNameHint)
-	case o.hash == 0:
-		return cli.Usage(cmd, "signet-gpg supports only --digest-algo SHA256, SHA384, or SHA512")
-	case o.statusFD < 0 || o.statusFD > 2:
-		return cli.Usage(cmd, "signet-gpg supports only --status-fd 1 or 2")
-	}
-	o.input, o.out.binary = "-", o.detach && !o.armor
-	if len(files) == 1 && files[0] != "-" {
-		suffix := ".asc"
-		if o.out.binary {
-			suffix = ".sig"
-		}
-		o.input, o.out.path = files[0], cmp.Or(o.out.path, files[0]+suffix)
-	}
-	if !o.out.toStdout() && !o.overwrite && cli.IsFile(o.out.path) {
-		return cli.UsageError(cli.Printable(o.out.path)+" already exists", "to replace it, pass --yes")
-	}
-	return o.out.check(cmd)
-}
-
-func signAsGPG(c *cli.Env, cmd *cobra.Command, args []string) error {
+// actAsGPG handles every command line that doesn't verify.
+func actAsGPG(c *cli.Env, cmd *cobra.Command, args []string) error {
 	o := &gpgOptions{out: output{c: c}}
 	flags := o.flags()
-	if err := flags.Parse(args); errors.Is(err, pflag.ErrHelp) {
+	err := flags.Parse(args)
+
+	// aptly runs this command to check that gpg works, and requires some output.
+	isProbe := o.listKeys && o.dryRun && !o.detach && !o.cleartext && flags.NArg() == 0
+	switch {
+	case errors.Is(err, pflag.ErrHelp):
 		_, err = io.WriteString(c.Stdout, gpgHelp+flags.FlagUsages())
 		return err
-	} else if err != nil {
+	case err != nil:
 		return cli.Usage(cmd, cli.Printable(err.Error()))
-	}
-	if err := o.complete(cmd, flags.Args()); err != nil {
+	case o.version:
+		_, err = io.WriteString(c.Stdout, gpgVersion)
 		return err
+	case isProbe:
+		c.Note("signet-gpg has no keyring; list the keys with: signet key list")
+		return nil
 	}
-	mount, name := path.Split(o.users[0])
+
+	if err = o.complete(cmd, flags.Args()); err == nil {
+		err = signAsGPG(cmd.Context(), c, o)
+	}
+	if err != nil {
+		_ = o.status(c, "FAILURE sign 1") // 1 is GPG_ERR_GENERAL
+	}
+	return err
+}
+
+func signAsGPG(ctx context.Context, c *cli.Env, o *gpgOptions) error {
+	mount, name := path.Split(o.key)
 	k, err := connect(c, cmp.Or(strings.Trim(mount, "/"), "transit"), name)
 	if err != nil {
 		return err
 	}
-	s, err := k.dataSigner(cmd.Context(), c, 0)
-	if code := cli.CodeOf(err); code == wire.KeyNotFound || code == wire.PermissionDenied {
-		return cli.WithHints(err, append(cli.Hints(err), keyNameHint)...)
-	} else if err != nil {
+	k = k.withAgent()
+
+	v, err := k.validVersion(ctx, 0)
+	if err != nil {
+		_ = o.status(c, "INV_SGNR 0 %s", cli.Printable(o.key)) // 0 gives no specific reason
+		if code := cli.CodeOf(err); code == wire.KeyNotFound || code == wire.PermissionDenied {
+			return cli.WithHints(err, append(cli.Hints(err), keyNameHint)...)
+		}
 		return err
 	}
-	if ec, ok := s.remote.Public().(*ecdsa.PublicKey); ok && o.hash.Size()*8 < min(ec.Params().BitSize, 512) {
+
+	s := k.signer(v)
+	s.hash = o.hash
+	if ec, ok := pgp.StandardKey(s.key).(*ecdsa.PublicKey); ok && o.hash.Size()*8 < min(ec.Params().BitSize, 512) {
 		return cli.UsageError("--digest-algo is too short for the key's curve, so gpg would reject the signature", "use SHA512")
 	}
-	s.hash = o.hash
-	if err := s.signFile(cmd.Context(), o.input, &o.out, o.cleartext); err != nil {
+	if err := s.signFile(ctx, o.input, &o.out, o.cleartext); err != nil {
 		return err
 	}
+
 	form, class := "D", "00"
 	if o.cleartext {
 		form, class = "C", "01"
 	}
 	// git looks for SIG_CREATED, and older versions find it only after another line.
-	_, err = fmt.Fprintf([]io.Writer{io.Discard, c.Stdout, c.Stderr}[o.statusFD],
-		"[GNUPG:] BEGIN_SIGNING H%d\n[GNUPG:] SIG_CREATED %s %d %d %s %d %s\n",
-		s.hashID(), form, s.key.PubKeyAlgo, s.hashID(), class, s.time.Unix(), pgp.Fingerprint(s.key))
-	return err
+	if err := o.status(c, "BEGIN_SIGNING H%d", s.hashID()); err != nil {
+		return err
+	}
+	return o.status(c, "SIG_CREATED %s %d %d %s %d %s",
+		form, s.key.PubKeyAlgo, s.hashID(), class, s.time.Unix(), pgp.Fingerprint(s.key))
+}
+
+// status writes a line to the stream of --status-fd, if there is one.
+func (o *gpgOptions) status(c *cli.Env, format string, args ...any) error {
+	write := func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "[GNUPG:] "+format+"\n", args...)
+		return err
+	}
+	switch o.statusFD {
+	case 1:
+		return c.WriteOutput(cli.Output{}, write)
+	case 2:
+		return write(c.Stderr)
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package pgpcmd
 
 import (
 	"context"
+	"crypto/rsa"
 	"crypto/x509"
 	"encoding/base64"
 	"errors"
@@ -9,10 +10,10 @@ import (
 	"time"
 
 	"github.com/ProtonMail/go-crypto/openpgp"
-	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/agent"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/seal/pgp"
 )
@@ -20,7 +21,9 @@ import (
 // A key is a transit key on the server.
 type key struct {
 	cli.KeyPath
+	c       *cli.Env
 	transit client.Transit
+	agent   *agent.OpenPGPClient // nil if the command uses only its own login
 }
 
 func connect(c *cli.Env, mount, name string) (key, error) {
@@ -28,7 +31,7 @@ func connect(c *cli.Env, mount, name string) (key, error) {
 	if err != nil {
 		return key{}, err
 	}
-	return key{cli.KeyPath{Mount: mount, Name: name}, cl.Transit(mount)}, nil
+	return key{KeyPath: cli.KeyPath{Mount: mount, Name: name}, c: c, transit: cl.Transit(mount)}, nil
 }
 
 // A version is a key version with its parsed certificate.
@@ -53,26 +56,23 @@ func parseVersion(stored wire.OpenPGPCertificate) (version, error) {
 }
 
 // expires returns when the version's OpenPGP key or its primary key expires, or the zero time if neither does.
-func (v version) expires() (first time.Time) {
-	limit := func(start time.Time, seconds *uint32) {
-		if seconds == nil || *seconds == 0 {
-			return
-		}
-		if end := start.Add(time.Duration(*seconds) * time.Second); first.IsZero() || end.Before(first) {
-			first = end.UTC()
-		}
+func (v version) expires() time.Time { return v.cert.Expires(v.own) }
+
+func (v version) isRSA() bool {
+	_, ok := v.own.PublicKey.PublicKey.(*rsa.PublicKey)
+	return ok
+}
+
+func (v version) checkNotRevoked() error {
+	if v.Revoked {
+		return fmt.Errorf("the OpenPGP key of version %d is revoked; use another version", v.Version)
 	}
-	self, _ := v.cert.PrimarySelfSignature()
-	for key, sig := range map[*packet.PublicKey]*packet.Signature{v.cert.PrimaryKey: self, v.own.PublicKey: v.own.SelfSignature} {
-		limit(key.CreationTime, sig.KeyLifetimeSecs)
-		limit(sig.CreationTime, sig.SigLifetimeSecs)
-	}
-	return first
+	return nil
 }
 
 // certificates returns the key's certificates, and fails if it has none.
 func (k key) certificates(ctx context.Context) (wire.OpenPGPData, error) {
-	data, err := k.transit.ReadOpenPGP(ctx, k.Name)
+	data, err := k.readCertificates(ctx)
 	if err == nil && len(data.Certificates) == 0 {
 		err = cli.WithHints(fmt.Errorf("the key %s has no OpenPGP certificate", k.Name),
 			"create one with: signet pgp create "+k.Args("--user-id 'NAME <EMAIL>'"))
@@ -100,17 +100,7 @@ func (k key) version(ctx context.Context, number int64) (version, error) {
 		"give a new version its certificate with: signet pgp create "+k.Args())
 }
 
-// signer returns a signer for v, unless v is revoked.
-func (k key) signer(ctx context.Context, v version) (*signer, error) {
-	if v.Revoked {
-		return nil, fmt.Errorf("the OpenPGP key of version %d is revoked; use another version", v.Version)
-	}
-	remote, err := k.transit.Signer(ctx, k.Name, client.SignerOptions{Version: v.Version})
-	if err != nil {
-		return nil, err
-	}
-	return newSigner(remote, v.own.PublicKey), nil
-}
+func (k key) signer(v version) *signer { return newSigner(k.signWith(v), v.own.PublicKey) }
 
 // store saves a binary certificate on the server. The revocation may be nil.
 func (k key) store(ctx context.Context, certificate, revocation []byte) (wire.OpenPGPData, error) {

@@ -1,15 +1,11 @@
 package pgpcmd
 
 import (
-	"crypto/rand"
-	"errors"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/seal/pgp"
 )
@@ -62,34 +58,7 @@ func (o *output) print(field string, write func(io.Writer) error) error {
 		}
 		return o.c.Print(map[string]string{field: text.String()}, nil)
 	case o.toStdout():
-		return write(o.c.Stdout)
+		return o.c.WriteOutput(cli.Output{}, write)
 	}
-	return replaceFile(savedtext.ExpandHome(o.path), write)
-}
-
-// replaceFile replaces a file atomically, so that a repository keeps its old signature if signing fails. Unlike
-// cli.SaveFile, it makes a file that is meant to be published.
-func replaceFile(path string, write func(io.Writer) error) error {
-	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
-		return cli.UsageError(cli.Printable(path)+" is not a regular file", "to write to a link, pipe, or device, redirect the output")
-	}
-	f, err := os.OpenFile(path+".partial-"+rand.Text(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return &os.PathError{Op: "write", Path: cli.Printable(path), Err: errors.Unwrap(err)} // hides the temporary name
-	}
-	defer os.Remove(f.Name())
-	defer f.Close()
-	if err := write(f); err != nil {
-		return err
-	}
-	if err := errors.Join(f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
-}
-
-func sameFile(a, b string) bool {
-	x, errA := os.Stat(savedtext.ExpandHome(a))
-	y, errB := os.Stat(savedtext.ExpandHome(b))
-	return errA == nil && errB == nil && os.SameFile(x, y)
+	return o.c.WriteOutput(cli.Output{Path: o.path, Public: true, Replace: true}, write)
 }

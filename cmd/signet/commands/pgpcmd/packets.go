@@ -18,20 +18,21 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
-	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/signet/commands/pgpdigest"
 	"github.com/signet-kms/signet/seal/pgp"
 )
 
 // Signature subpacket types (RFC 9580, section 5.2.3.7). None is marked as critical, which rpm 4.18 can reject.
 const (
-	subCreated           = 2
+	subCreated           = pgpdigest.SubCreated
 	subSignatureLifetime = 3
 	subKeyLifetime       = 9
 	subIssuerID          = 16
 	subPreferredHashes   = 21
+	subPrimaryUserID     = 25
 	subKeyFlags          = 27
 	subRevocationReason  = 29
-	subIssuerFingerprint = 33
+	subIssuerFingerprint = pgpdigest.SubIssuerFingerprint
 )
 
 func encodePacket(tag uint8, parts ...[]byte) []byte {
@@ -86,9 +87,12 @@ func newPublicKey(public crypto.PublicKey, created time.Time) (*packet.PublicKey
 	return p.(*packet.PublicKey), nil
 }
 
+// A signFunc signs the digest of a signature that has the given header. The result is that of a [crypto.Signer].
+type signFunc func(ctx context.Context, header pgpdigest.Header, digest []byte) ([]byte, error)
+
 // A signer makes OpenPGP signatures with one key version.
 type signer struct {
-	remote *client.Signer
+	remote signFunc
 	key    *packet.PublicKey
 	hash   crypto.Hash
 	time   time.Time // the date of its signatures
@@ -96,7 +100,7 @@ type signer struct {
 
 // newSigner uses SHA-512, which is the only hash that gpg accepts with every curve. Verifiers reject a signature that
 // is older than its key, so it never uses an earlier date, even if this machine's clock is behind.
-func newSigner(remote *client.Signer, key *packet.PublicKey) *signer {
+func newSigner(remote signFunc, key *packet.PublicKey) *signer {
 	return &signer{remote, key, crypto.SHA512, time.Unix(max(time.Now().Unix(), key.CreationTime.Unix()), 0)}
 }
 
@@ -107,26 +111,27 @@ func (s *signer) hashID() byte {
 
 // sign returns a version 4 signature packet for the data that was written to h (RFC 9580, sections 5.2.3 and 5.2.4).
 func (s *signer) sign(ctx context.Context, kind packet.SignatureType, h hash.Hash, subpackets []byte) ([]byte, error) {
-	subpackets = slices.Concat(subpacket(subCreated, be32(s.time.Unix())...),
-		subpacket(subIssuerFingerprint, append([]byte{4}, s.key.Fingerprint...)...), subpackets)
-	hashed := slices.Concat([]byte{4, byte(kind), byte(s.key.PubKeyAlgo), s.hashID()}, be16(len(subpackets)), subpackets)
-	h.Write(slices.Concat(hashed, []byte{4, 0xff}, be32(len(hashed))))
-	digest := h.Sum(nil)
-	numbers, err := s.signDigest(ctx, digest)
+	header := pgpdigest.Header{
+		Type:        kind,
+		Algorithm:   s.key.PubKeyAlgo,
+		Hash:        s.hash,
+		Created:     s.time,
+		Fingerprint: s.key.Fingerprint,
+		Subpackets:  subpackets,
+	}
+	digest := header.Digest(h)
+
+	numbers, err := s.signDigest(ctx, header, digest)
 	if err != nil {
 		return nil, err
 	}
 	issuer := subpacket(subIssuerID, binary.BigEndian.AppendUint64(nil, s.key.KeyId)...)
-	return encodePacket(pgp.TagSignature, hashed, be16(len(issuer)), issuer, digest[:2], numbers), nil
+	return encodePacket(pgp.TagSignature, header.Bytes(), be16(len(issuer)), issuer, digest[:2], numbers), nil
 }
 
 // signDigest returns the algorithm-specific part of a signature.
-func (s *signer) signDigest(ctx context.Context, digest []byte) ([]byte, error) {
-	opts := s.hash
-	if s.key.PubKeyAlgo == packet.PubKeyAlgoEdDSA {
-		opts = 0 // OpenPGP uses pure Ed25519, with the digest as the message
-	}
-	raw, err := s.remote.SignContext(ctx, digest, opts)
+func (s *signer) signDigest(ctx context.Context, header pgpdigest.Header, digest []byte) ([]byte, error) {
+	raw, err := s.remote(ctx, header, digest)
 	if err != nil {
 		return nil, err
 	}

@@ -83,12 +83,13 @@ their keyring. To export a certificate with its revocation, use --key-version.`,
 		if err != nil {
 			return err
 		}
-		return out.print("certificates", func(w io.Writer) (err error) {
-			for _, v := range versions { // rpm needs a separate armored block for each certificate
-				err = errors.Join(err, out.writePackets(w, openpgp.PublicKeyType, v.cert.Binary))
-			}
-			return err
-		})
+
+		// All certificates share one armored block, because go-crypto and OpenPGP.js read only the first.
+		var packets []byte
+		for _, v := range versions {
+			packets = append(packets, v.cert.Binary...)
+		}
+		return out.print("certificates", func(w io.Writer) error { return out.writePackets(w, openpgp.PublicKeyType, packets) })
 	})
 }
 

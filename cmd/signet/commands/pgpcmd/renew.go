@@ -5,11 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
+	"slices"
 	"time"
 
-	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 	"github.com/spf13/cobra"
 
@@ -39,11 +38,10 @@ verifiers again.`,
 		if v.own.PublicKey.IsSubkey {
 			return cli.WithHints(errors.New("only the primary key can renew a subkey"), k.renewHint(v))
 		}
-		s, err := k.signer(ctx, v)
-		if err != nil {
+		if err := v.checkNotRevoked(); err != nil {
 			return err
 		}
-		renewed, err := s.renew(ctx, v.cert, *ttl)
+		renewed, err := k.signer(v).renew(ctx, v.cert, *ttl)
 		if err != nil {
 			return err
 		}
@@ -89,68 +87,89 @@ func (s *signer) lifetime(ttl wire.Duration) ([]byte, error) {
 	return subpacket(subKeyLifetime, be32(end-s.key.CreationTime.Unix())...), nil
 }
 
-// renew returns cert with a new self-signature on each valid user ID. It keeps the old self-signatures, because
-// Sequoia checks a data signature against the one that was in effect at the time.
+// renew returns cert with a new self-signature on each valid user ID, and on the key itself if that has an expiration
+// date. It keeps the old self-signatures, because Sequoia checks a data signature against the one that was in effect at
+// the time.
 func (s *signer) renew(ctx context.Context, cert *pgp.Certificate, ttl wire.Duration) (out []byte, _ error) {
 	lifetime, err := s.lifetime(ttl)
 	if err != nil {
 		return nil, err
 	}
-	if lifetime == nil && photoExpires(cert) {
+	if lifetime == nil && slices.ContainsFunc(cert.PhotoSignatures(), pgp.SetsExpiration) {
 		return nil, cli.UsageError("gpg would go on using the expiration date of the certificate's photo ID",
 			"override that date with a distant one, such as --ttl 10000d")
 	}
-	for r := packet.NewOpaqueReader(bytes.NewReader(cert.Binary)); ; {
-		p, err := r.Next()
-		if err == io.EOF {
-			return out, nil
-		} else if err != nil {
+
+	r := packet.NewOpaqueReader(bytes.NewReader(cert.Binary))
+	for p, err := r.Next(); err == nil; p, err = r.Next() { // the certificate has already been parsed once
+		var self []byte
+		switch p.Tag {
+		case pgp.TagPublicKey:
+			self, err = s.renewKey(ctx, cert.DirectSignature(), lifetime)
+		case pgp.TagUserID:
+			self, err = s.renewUserID(ctx, cert, string(p.Contents), lifetime)
+		}
+		if err != nil {
 			return nil, err
 		}
-		out = append(out, encodePacket(p.Tag, p.Contents)...)
-		if id := cert.Identities[string(p.Contents)]; p.Tag == pgp.TagUserID && id != nil && len(id.Revocations) == 0 {
-			self, err := s.recertify(ctx, id, lifetime)
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, self...)
-		}
+		out = slices.Concat(out, encodePacket(p.Tag, p.Contents), self)
 	}
+	return out, nil
 }
 
-// photoExpires reports whether a signature on a photo ID makes the key expire. gpg takes the date from the newest
-// self-signature that has one, and renew doesn't sign photo IDs.
-func photoExpires(cert *pgp.Certificate) bool {
-	r, inPhoto := packet.NewOpaqueReader(bytes.NewReader(cert.Binary)), false
-	for p, err := r.Next(); err == nil; p, err = r.Next() {
-		parsed, _ := p.Parse()
-		if sig, ok := parsed.(*packet.Signature); p.Tag != pgp.TagSignature {
-			inPhoto = p.Tag == pgp.TagAttribute
-		} else if inPhoto && ok && sig.KeyLifetimeSecs != nil && *sig.KeyLifetimeSecs != 0 {
-			return true
-		}
+// renewKey returns a direct-key signature that supersedes old, or nil if old doesn't make the key expire.
+func (s *signer) renewKey(ctx context.Context, old *packet.Signature, lifetime []byte) ([]byte, error) {
+	if !pgp.SetsExpiration(old) {
+		return nil, nil
 	}
-	return false
+	subpackets, err := keptSubpackets(old)
+	if err != nil {
+		return nil, err
+	}
+	return s.after(old).sign(ctx, packet.SigTypeDirectSignature, s.hashOfKey(), append(subpackets, lifetime...))
 }
 
-// recertify returns a self-signature that supersedes id's, with the same flags and preferences.
-func (s signer) recertify(ctx context.Context, id *openpgp.Identity, lifetime []byte) ([]byte, error) {
+// renewUserID returns a self-signature that supersedes the user ID's, or nil if the user ID isn't valid.
+func (s *signer) renewUserID(ctx context.Context, cert *pgp.Certificate, name string, lifetime []byte) ([]byte, error) {
+	id := cert.Identities[name]
+	if !pgp.IsCertified(id) {
+		return nil, nil
+	}
+	subpackets, err := keptSubpackets(id.SelfSignature)
+	if err != nil {
+		return nil, err
+	}
+
+	// The new signatures have the same date, so only this mark can keep the primary user ID.
+	if id == cert.PrimaryIdentity() {
+		subpackets = append(subpackets, subpacket(subPrimaryUserID, 1)...)
+	}
+	return s.after(id.SelfSignature).certify(ctx, name, append(subpackets, lifetime...))
+}
+
+// after returns a copy of s whose signatures are newer than old.
+func (s signer) after(old *packet.Signature) *signer {
+	if !s.time.After(old.CreationTime) {
+		s.time = old.CreationTime.Add(time.Second)
+	}
+	return &s
+}
+
+// keptSubpackets returns the parts of a self-signature that a renewal doesn't change, such as flags and preferences.
+func keptSubpackets(old *packet.Signature) ([]byte, error) {
 	const header, trailer, critical = 6, 6, 0x80
-	old := id.SelfSignature
 	subpackets, err := packet.OpaqueSubpackets(old.HashSuffix[header : len(old.HashSuffix)-trailer])
 	if err != nil {
 		return nil, err
 	}
+
 	var kept bytes.Buffer
 	for _, sub := range subpackets {
 		switch sub.SubType &^ critical {
-		case subCreated, subSignatureLifetime, subKeyLifetime, subIssuerID, subIssuerFingerprint:
+		case subCreated, subSignatureLifetime, subKeyLifetime, subIssuerID, subIssuerFingerprint, subPrimaryUserID:
 		default:
 			_ = sub.Serialize(&kept) // a buffer can't fail
 		}
 	}
-	if !s.time.After(old.CreationTime) {
-		s.time = old.CreationTime.Add(time.Second)
-	}
-	return s.certify(ctx, id.Name, append(kept.Bytes(), lifetime...))
+	return kept.Bytes(), nil
 }

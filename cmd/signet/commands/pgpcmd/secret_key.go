@@ -30,7 +30,7 @@ func parseKeyFile(content []byte) (_ *pgp.Certificate, secrets []*packet.Private
 	}
 	binary, err := pgp.Decode(content)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, adviseExport(err, !bytes.Contains(content, []byte("BEGIN PGP PUBLIC")))
 	}
 	defer clear(binary)
 	var public bytes.Buffer
@@ -55,10 +55,19 @@ func parseKeyFile(content []byte) (_ *pgp.Certificate, secrets []*packet.Private
 		secrets = append(secrets, secret)
 	}
 	if public.Len() > pgp.MaxCertificate {
-		return nil, nil, pgp.ErrTooLarge
+		return nil, nil, adviseExport(pgp.ErrTooLarge, len(secrets) > 0)
 	}
 	cert, err := pgp.ParseCertificate(public.Bytes())
-	return cert, secrets, err
+	return cert, secrets, adviseExport(err, len(secrets) > 0)
+}
+
+// adviseExport adapts an error of package pgp, whose advice exports a public key, if the user needs the secret key.
+func adviseExport(err error, needsSecret bool) error {
+	if err == nil || !needsSecret {
+		return err
+	}
+	forSecret := strings.NewReplacer("gpg --export ", "gpg --export-secret-keys ", "OpenPGP public key", "OpenPGP key")
+	return errors.New(forSecret.Replace(err.Error()))
 }
 
 // chooseSecret returns the only unrevoked signing key, or the one with the given fingerprint or long key ID.

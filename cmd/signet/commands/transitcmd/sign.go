@@ -35,7 +35,7 @@ also needs the read capability on the key.`,
 	encoding, dest := encodingVault, outFlag(c, cmd)
 	cmd.Flags().Var(cli.ChoiceFlag{To: &encoding, Choices: []string{encodingVault, encodingBase64, encodingDER}}, "encoding",
 		"`form` of the signature: vault (with a version prefix), base64, or der (binary)")
-	reason := cli.AddNonEmptyFlag(cmd, "ask", "ask the key's approvers with this `reason`, and wait for their approval")
+	asker := AskFlags(c, cmd)
 	cmd.PreRunE = func(*cobra.Command, []string) error { return checkEncoding(dest, encoding, req.MarshalingAlgorithm) }
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
 		input, explain, err := readToSign(ctx, t, key, in, &req.SignOptions)
@@ -44,10 +44,10 @@ also needs the read capability on the key.`,
 		}
 		req.Input = wire.BytesOf(input)
 		var out wire.SignData
-		if *reason == "" {
+		if asker.Reason == "" {
 			out, err = t.Sign(ctx, key, req)
 		} else if err = dest.check(); err == nil { // don't waste an approval on a signature that can't be saved
-			out, err = askAndSign(ctx, c, t, key, *reason, req)
+			out, err = asker.Sign(ctx, t, key, req)
 		}
 		if err != nil {
 			return result{}, explain(err)

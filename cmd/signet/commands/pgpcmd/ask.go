@@ -1,0 +1,59 @@
+package pgpcmd
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/pgpdigest"
+	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
+)
+
+// maxReason leaves room for the header's label in the 256 bytes that the server allows.
+const maxReason = 160
+
+// signAfterApproval returns a function that asks for approval of a SHA-512 digest, waits, and signs it with v.
+func (k key) signAfterApproval(asker transitcmd.Asker, v version) signFunc {
+	return func(ctx context.Context, header pgpdigest.Header, digest []byte) ([]byte, error) {
+		var req wire.SignRequest
+		req.Input = wire.BytesOf(digest)
+		req.KeyVersion = wire.IntOf(v.Version)
+		if header.Prehash() != 0 {
+			req.Prehashed = wire.BoolOf(true)
+			req.HashAlgorithm = wire.HashSHA2_512
+		}
+		if v.isRSA() {
+			req.SignatureAlgorithm = wire.PaddingPKCS1v15
+		}
+
+		labeled := asker
+		labeled.Reason += " " + header.Label()
+		signed, err := labeled.Sign(ctx, k.transit, k.Name, req)
+		if err != nil {
+			return nil, err
+		}
+
+		// The certificate may have expired or been revoked during the wait, which the sign endpoint doesn't check.
+		err = approvalcmd.Retry(ctx, k.c, func() error {
+			current, err := k.version(ctx, int64(v.Version))
+			if err != nil {
+				return err
+			}
+			return k.checkValid(current, time.Now())
+		})
+		if err != nil {
+			return nil, err
+		}
+
+		encoded, ok := strings.CutPrefix(signed.Signature, fmt.Sprintf("vault:v%d:", v.Version))
+		if !ok {
+			return nil, fmt.Errorf("%w: the signature is from another key version", client.ErrBadAnswer)
+		}
+		return base64.StdEncoding.DecodeString(encoded)
+	}
+}
