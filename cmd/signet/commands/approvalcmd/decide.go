@@ -43,7 +43,7 @@ of those files. Otherwise, it exits with 4.`,
 	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
 		request, err := t.ReadApproval(ctx, t.key, t.id)
 		if err == nil && cmd.Flags().Changed("file") {
-			err = compareFiles(ctx, c, request.Digests, *files)
+			err = compareFiles(ctx, c, request.Reason, request.Digests, *files)
 		}
 		if err == nil && request.State == wire.ApprovalPending {
 			err = confirmer.Ask(ctx, "approve", func() string {
@@ -58,7 +58,7 @@ of those files. Otherwise, it exits with 4.`,
 }
 
 // compareFiles explains the difference and returns cli.ErrVerdict, unless the digests are exactly those of the files.
-func compareFiles(ctx context.Context, c *cli.Env, digests, files []string) error {
+func compareFiles(ctx context.Context, c *cli.Env, reason string, digests, files []string) error {
 	differs := func(format string, args ...any) error {
 		c.Note("not approved: " + cli.Printable(fmt.Sprintf(format, args...)))
 		return cli.ErrVerdict
@@ -70,7 +70,7 @@ func compareFiles(ctx context.Context, c *cli.Env, digests, files []string) erro
 	if slices.ContainsFunc(digests, func(d string) bool { return !strings.HasPrefix(d, algorithm+":") }) {
 		return differs("the request uses several hash algorithms, so compare its digests yourself")
 	}
-	actual, err := digestsOf(ctx, c, files, algorithm)
+	actual, err := expectedDigests(ctx, c, reason, files, algorithm)
 	if err != nil {
 		return err
 	}
