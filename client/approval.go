@@ -115,3 +115,7 @@ func belowKey[T any](ctx context.Context, t Transit, body any, names ...string) 
 	}
 	return fetch[T](ctx, t.c, cl)
 }
+
+// Client returns the client through which t makes its calls. A program that waits for approval can use it to keep its
+// token alive.
+func (t Transit) Client() *Client { return t.c }

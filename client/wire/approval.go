@@ -14,9 +14,16 @@ type ApprovalRuleRequest struct {
 	// How many of the approvers must approve a request, from 1 to 8.
 	Required Int `json:"required,omitzero" api:"required" widens:"down"`
 	// How long a request stays valid after it is approved, up to 7 days.
-	TTL Duration `json:"ttl,omitzero" default:"1h" widens:"up"`
+	TTL Duration `json:"ttl,omitzero" default:"1h" api:"zero" widens:"up"`
 	// The most digests that one request can cover, up to 1,000.
-	MaxSignatures Int `json:"max_signatures,omitzero" default:"10" widens:"up"`
+	MaxSignatures Int `json:"max_signatures,omitzero" default:"10" api:"zero" widens:"up"`
+	// The path of the `jwt` or `oidc` auth method at which the job logs in. It needs `requester_role`.
+	RequesterMount String `json:"requester_mount,omitzero"`
+	// The only role that may ask for signatures. The rule pins the current settings of this role and its auth method.
+	RequesterRole String `json:"requester_role,omitzero"`
+	// Let only the login token that asked, and its child tokens, sign under a request. Otherwise, any login with the
+	// same name, claims, and login settings can sign.
+	SameToken Bool `json:"same_token,omitzero" widens:"off"`
 }
 
 // ApprovalRule says whose approval a key needs before it signs.
@@ -32,6 +39,17 @@ type ApprovalRule struct {
 	LoginFingerprint string `json:"login_fingerprint"`
 	// Whether the auth method or the role has changed since the rule was written, so that new logins can't approve.
 	LoginChanged bool `json:"login_changed,omitzero"`
+
+	// The path of the auth method of `requester_role`, without `auth/`. It is absent if the method no longer exists.
+	RequesterMount string `json:"requester_mount,omitzero"`
+	// The only role that may ask for signatures. If it is absent, any login may ask.
+	RequesterRole string `json:"requester_role,omitzero"`
+	// A hash of the settings that the requester's auth method and role had when the rule was written.
+	RequesterFingerprint string `json:"requester_fingerprint,omitzero"`
+	// Whether those settings have changed, so that new logins can't ask for signatures.
+	RequesterChanged bool `json:"requester_changed,omitzero"`
+	// Whether only the login token that asked, and its child tokens, can sign under a request.
+	SameToken bool `json:"same_token,omitzero"`
 }
 
 // ApprovalRequest is the body of POST :mount/keys/:name/approvals. It needs exactly one of `digests`, `signatures`,
@@ -76,7 +94,14 @@ type Approval struct {
 	// The state of the request: `pending`, `approved`, `denied`, `canceled`, `expired`, `voided`, or `applied`.
 	State     string            `json:"state"`
 	Reason    string            `json:"reason"`    // The reason that the requester gave. Signet doesn't verify it.
-	Requester ApprovalRequester `json:"requester"` // Who asked. Nobody else can sign under this request.
+	Requester ApprovalRequester `json:"requester"` // Who asked.
+	// Whether you are the requester. If the rule sets `same_token`, you must also have the login that asked.
+	Mine bool `json:"mine,omitzero"`
+	// Whether the request has served its purpose: the requester has used every signature, or has used some of
+	// `signatures` and then canceled the request or let it expire. A denied request is never completed.
+	Completed bool `json:"completed,omitzero"`
+	// Whether only the login token that asked, and its child tokens, can sign. It is absent once the request is closed.
+	SameToken bool `json:"same_token,omitzero"`
 
 	KeyVersion int      `json:"key_version,omitzero"` // The key version that may sign.
 	Digests    []string `json:"digests,omitempty"`    // The digests that the requester listed, each as `ALGORITHM:HEX`.
@@ -90,6 +115,11 @@ type Approval struct {
 	// set. It is absent from lists, and while the current settings differ from the trusted ones.
 	LoginSettings map[string]string `json:"login_settings,omitempty"`
 	RemoveRule    bool              `json:"remove_rule,omitzero"` // Whether the request is to remove the key's rule.
+	// Whether `rule` adds, changes, or removes the pinned requester, or turns off `same_token`.
+	ChangesRequester bool `json:"changes_requester,omitzero"`
+	// With `changes_requester`, the settings of the auth method and the role that `rule` pins. It is absent from lists,
+	// and while the current settings differ from the pinned ones.
+	RequesterSettings map[string]string `json:"requester_settings,omitempty"`
 
 	Required  int                `json:"required"`          // The number of approvals that the request needs.
 	Approvals []ApprovalDecision `json:"approvals"`         // The approvals so far, oldest first.
@@ -106,7 +136,25 @@ type ApprovalRequester struct {
 	Name      string `json:"name"`       // The user claim of the login or, for an AppRole login, the name of the role.
 	// The login's metadata, such as the claims that its role maps.
 	Claims map[string]string `json:"claims"`
+	// The type of the auth method, such as `jwt` or `approle`.
+	AuthType string `json:"auth_type,omitzero"`
+	// The names of the claims that came from a JWT, a certificate, or a Kubernetes API server that the auth method
+	// trusted. The other claims name the role, or were chosen by whoever created an AppRole secret ID.
+	VerifiedClaims []string `json:"verified_claims,omitempty"`
+	// For a `jwt` or `oidc` login, a hash of the settings that the auth method and the role had at the login.
+	LoginFingerprint string `json:"login_fingerprint,omitzero"`
+	// How those settings compare: `pinned` by the rule, `unchanged` since the role's last approved request, `changed`
+	// since that request or since the login, or `unknown`. It is absent from lists, and once the request is closed.
+	LoginStatus string `json:"login_status,omitzero"`
 }
+
+// The values of [ApprovalRequester.LoginStatus].
+const (
+	RequesterPinned    = "pinned"
+	RequesterUnchanged = "unchanged"
+	RequesterChanged   = "changed"
+	RequesterUnknown   = "unknown"
+)
 
 // ApprovalDecision is one approval, denial, or cancellation.
 type ApprovalDecision struct {

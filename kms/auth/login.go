@@ -33,6 +33,9 @@ type Login struct {
 	DisplayName string            // the token's; "" for access.LoginDisplayName
 	Spends      bool              // the login uses the credentials up, so it is a write even for a batch token
 
+	// BatchProof, if set, returns the access.LoginProof that a batch token carries.
+	BatchProof func() []byte
+
 	// Command returns the command that checks the login again in the state machine, activates the
 	// application, and stores t unless it is a batch token.
 	Command func(t authstate.Token, batch bool) state.Command

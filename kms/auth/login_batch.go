@@ -12,11 +12,17 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // loginBatch finishes a login with the batch token that record describes and the audit record rec. It
 // writes only to use up the credentials or to activate the application.
 func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *mounts.Mount, l *Login, record authstate.Token, rec *audit.Record) (credential.Token, *authstate.Token, error) {
+	// An older node would reject a token that has a proof.
+	if l.BatchProof != nil && c.View.AtLevel(stored.Release07Level) {
+		record.Proof = stored.SecretOf(l.BatchProof())
+	}
+
 	// Make the token first, so that one that is too long consumes no use.
 	token, opened, err := s.node.NewBatchToken(c, &record, l.Role.Name)
 	if l.Role.Uses != 0 {

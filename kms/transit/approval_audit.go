@@ -16,18 +16,23 @@ func noteRequest(a *gate.Admission, st *state.State, ask *approval.Ask) {
 	a.Note(wire.AuditApprovalReason, ask.Reason)
 	a.Note(wire.AuditApprovalRequester, ask.Requester.Name)
 	a.Note(wire.AuditApprovalRequesterAuth, authPath(st, ask.Requester.AuthMount))
+	if ask.Requester.Trust != "" {
+		a.Note(wire.AuditApprovalRequesterLogin, ask.Requester.Trust)
+	}
 }
 
 // noteNewRequest records everything that a notification to the approvers needs.
 func noteNewRequest(a *gate.Admission, st *state.State, rule *approval.KeyRule, ask *approval.Ask) {
 	noteRequest(a, st, ask)
 	a.Record.KeyVersion = ask.Version
+	a.Note(wire.AuditApprovalRequesterPinned, strconv.FormatBool(isPinned(st, ask)))
 	a.Note("approval.required", strconv.Itoa(rule.Required))
 	a.Note("approval.eligible", strings.Join(rule.Approvers, ", "))
 	switch {
 	case ask.NewRule != nil:
 		a.Note("approval.change", "replace")
 		a.Note("approval.changes_login", strconv.FormatBool(!rule.SameLogin(ask.NewRule)))
+		a.Note("approval.changes_requester", strconv.FormatBool(ask.NewRule.ChangesRequester(&rule.Rule)))
 	case ask.ChangesRule:
 		a.Note("approval.change", "remove")
 	case ask.Signatures != 0:
@@ -49,6 +54,10 @@ func noteApproved(a *gate.Admission, st *state.State, r *approval.Request) {
 	rule := st.Approvals.Rule(r.Mount, r.Key)
 	a.Note(wire.AuditApprovalApproverAuth, authPath(st, rule.AuthMount))
 	a.Note(wire.AuditApprovalLogin, rule.Trust)
+	a.Note(wire.AuditApprovalRequesterPinned, strconv.FormatBool(isPinned(st, &r.Ask)))
+	if rule.SameToken && !r.ChangesRule {
+		a.Note("approval.same_token", "true")
+	}
 
 	switch {
 	case r.Ask.Signatures != 0:
@@ -67,4 +76,10 @@ func noteRule(a *gate.Admission, r *wire.ApprovalRule) {
 	a.Note("rule.required", strconv.Itoa(r.Required))
 	a.Note("rule.ttl", strconv.FormatInt(r.TTL, 10))
 	a.Note("rule.max_signatures", strconv.Itoa(r.MaxSignatures))
+	a.Note("rule.same_token", strconv.FormatBool(r.SameToken))
+	if r.RequesterRole != "" {
+		a.Note("rule.requester_mount", r.RequesterMount)
+		a.Note("rule.requester_role", r.RequesterRole)
+		a.Note("rule.requester_fingerprint", r.RequesterFingerprint)
+	}
 }

@@ -3,6 +3,7 @@ package transit
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -58,6 +59,9 @@ func (s *Service) Decide(
 			return nil, err
 		}
 		a.Note("approval.by", voter.Name)
+		if subject := access.LoginSubject(c.View, c.Token); subject != "" {
+			a.Note("approval.subject", fmt.Sprintf("%.255s", gate.Scrub(subject))) // OpenID Connect's limit
+		}
 		vote := &approval.Vote{Ref: r.Ref, Voter: voter, Deny: decision == Deny, Comment: comment}
 		return vote, s.AwaitIfBadTransition(ctx, c, vote.Check(&c.View.Approvals, c.Now()))
 	})

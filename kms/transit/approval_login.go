@@ -3,6 +3,7 @@ package transit
 import (
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 
@@ -13,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
-// loginSettings decide who can log in as an approver.
+// loginSettings decide who can log in to a role that a rule names.
 type loginSettings struct {
 	config *authstate.JWTConfig
 	role   *authstate.JWTRule
@@ -21,19 +22,44 @@ type loginSettings struct {
 
 func (l *loginSettings) trust() string { return authstate.LoginTrust(l.config, l.role) }
 
+// A party is one of the two kinds of login that a rule names. Its value is the request's field for the role.
+type party string
+
+const (
+	approverParty  party = "role"
+	requesterParty party = "requester_role"
+)
+
+func (p party) mountField() string {
+	if p == requesterParty {
+		return "requester_mount"
+	}
+	return "auth_mount"
+}
+
+// pin returns the current settings of the role at an auth method's path, as a rule stores them.
+func (p party) pin(st *state.State, path, role string) (*approval.Pin, error) {
+	m := st.Mounts().At("auth/" + strings.TrimPrefix(strings.Trim(path, "/"), "auth/") + "/")
+	login, err := p.currentLogin(st, m, role)
+	if err != nil {
+		return nil, err
+	}
+	return &approval.Pin{AuthMount: m.UUID, Role: role, Trust: login.trust()}, nil
+}
+
 // currentLogin returns the settings that a login to the role would use now. m may be nil.
-func currentLogin(st *state.State, m *mounts.Mount, roleName string) (*loginSettings, error) {
+func (p party) currentLogin(st *state.State, m *mounts.Mount, roleName string) (*loginSettings, error) {
 	if m == nil || st.ExternalConfig(m) == nil || st.ExternalConfig(m).JWT == nil {
-		return nil, errs.Invalid("auth_mount", "must be the path of an oidc or jwt auth method that is configured")
+		return nil, errs.Invalid(p.mountField(), "must be the path of an oidc or jwt auth method that is configured")
 	}
 	config, role := st.ExternalConfig(m).JWT, st.ExternalRole(m.RoleName(roleName))
 	switch issuers := config.PairIssuers(); {
 	case role == nil:
-		return nil, errs.Invalid("role", "must be the exact name of a role at %s", m.Name())
-	case role.YieldsBatch(m):
-		return nil, errs.Invalid("role", "issues batch tokens, which can't approve; set its token_type to service")
+		return nil, errs.Invalid(string(p), "must be the exact name of a role at %s", m.Name())
+	case p == approverParty && role.YieldsBatch(m):
+		return nil, errs.Invalid(string(p), "issues batch tokens, which can't approve; set its token_type to service")
 	case len(issuers) > 1:
-		return nil, errs.Invalid("auth_mount", "trusts several issuers, whose users could have the same name; "+
+		return nil, errs.Invalid(p.mountField(), "trusts several issuers, whose users could have the same name; "+
 			"use an auth method with one issuer")
 	case len(issuers) == 1:
 		config = config.For(issuers[0])
@@ -41,18 +67,25 @@ func currentLogin(st *state.State, m *mounts.Mount, roleName string) (*loginSett
 	return &loginSettings{config, role.JWT}, nil
 }
 
-// trustedLogin returns the settings that r trusts. It returns nil if r is nil, or if the settings have changed.
-func trustedLogin(st *state.State, r *approval.Rule) *loginSettings {
-	if r != nil {
-		if l, err := currentLogin(st, st.Mounts().Live(r.AuthMount), r.Role); err == nil && l.trust() == r.Trust {
-			return l
-		}
+// trustedLogin returns the settings behind a pin. It returns nil if pin is nil, or if the settings have changed.
+func (p party) trustedLogin(st *state.State, pin *approval.Pin) *loginSettings {
+	if pin == nil {
+		return nil
 	}
-	return nil
+
+	login, err := p.currentLogin(st, st.Mounts().Live(pin.AuthMount), pin.Role)
+	if err != nil || login.trust() != pin.Trust {
+		return nil
+	}
+	return login
 }
 
-// describe returns every setting that is part of the hash, has an effect, and is set.
+// describe returns every setting that is part of the hash, has an effect, and is set. l may be nil.
 func (l *loginSettings) describe() map[string]string {
+	if l == nil {
+		return nil
+	}
+
 	c, r := l.config, l.role
 	all := map[string]any{
 		"bound_issuer": c.Issuer, "oidc_discovery_url": c.DiscoveryURL, "oidc_discovery_ca_pem": c.DiscoveryCA,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
@@ -84,9 +85,16 @@ func describeRequestAt(c *node.Call, ref KeyRef, id string) (*wire.Approval, err
 	if err != nil {
 		return nil, err
 	}
-	out := describeRequest(c, r)
-	if login := trustedLogin(c.View.State, r.NewRule); login != nil && out.ChangesLogin {
-		out.LoginSettings = login.describe()
+	out := describeRequest(c, callerOf(c), r)
+	st := c.View.State
+	if out.ChangesLogin {
+		out.LoginSettings = approverParty.trustedLogin(st, r.NewRule.ApproverPin()).describe()
+	}
+	if out.ChangesRequester {
+		out.RequesterSettings = requesterParty.trustedLogin(st, r.NewRule.Requester).describe()
+	}
+	if r.Open(c.Now()) {
+		out.Requester.LoginStatus = loginStatus(st, r)
 	}
 	return out, nil
 }
@@ -95,27 +103,51 @@ func describeRequests(c *node.Call, all []*approval.Request) *wire.ApprovalList 
 	c.NoteMissing() // creating a request doesn't wait for all nodes
 	slices.SortStableFunc(all, func(a, b *approval.Request) int { return cmp.Compare(b.Created, a.Created) })
 	out := &wire.ApprovalList{Truncated: len(all) > approval.MaxRequests}
+	caller := callerOf(c)
 	for _, r := range all[:min(len(all), approval.MaxRequests)] {
-		out.Requests = append(out.Requests, *describeRequest(c, r))
+		out.Requests = append(out.Requests, *describeRequest(c, caller, r))
 	}
 	return out
 }
 
-func describeRequest(c *node.Call, r *approval.Request) *wire.Approval {
-	st, who := c.View.State, &r.Requester
-	out := &wire.Approval{
-		ID: r.ID, Mount: st.Mounts().Find(r.Mount).Name(), Key: r.Key, State: r.State(c.Now()), Reason: r.Reason,
-		Requester:  wire.ApprovalRequester{AuthMount: authPath(st, who.AuthMount), Name: who.Name, Claims: map[string]string{}},
-		KeyVersion: int(r.Version), Digests: r.Digests, Signatures: r.Signatures, SignaturesUsed: len(r.Used),
-		RemoveRule: r.ChangesRule && r.NewRule == nil, Required: r.Required,
-		CreationTime: time.Unix(0, r.Created).UTC(), ExpireTime: time.Unix(0, r.Expires).UTC(),
+// callerOf returns the caller's identity, or nil if its token has none.
+func callerOf(c *node.Call) *approval.Identity {
+	id, err := access.LoginIdentity(c.View, c.Token)
+	if err != nil {
+		return nil
 	}
-	for name, value := range who.Claims {
-		out.Requester.Claims[name] = gate.Scrub(value) // as in the audit log, because other people see it
+	return &id
+}
+
+func describeRequest(c *node.Call, caller *approval.Identity, r *approval.Request) *wire.Approval {
+	st := c.View.State
+	rule := st.Approvals.Rule(r.Mount, r.Key)
+	out := &wire.Approval{
+		ID:           r.ID,
+		Mount:        st.Mounts().Find(r.Mount).Name(),
+		Key:          r.Key,
+		State:        r.State(c.Now()),
+		Completed:    r.Completed(c.Now()),
+		Reason:       r.Reason,
+		Requester:    describeRequester(st, &r.Requester),
+		Mine:         caller != nil && rule.IsRequester(caller, r),
+		SameToken:    rule.SameToken && !r.ChangesRule && r.Open(c.Now()),
+		KeyVersion:   int(r.Version),
+		Digests:      r.Digests,
+		Signatures:   r.Signatures,
+		RemoveRule:   r.ChangesRule && r.NewRule == nil,
+		Required:     r.Required,
+		CreationTime: time.Unix(0, r.Created).UTC(),
+		ExpireTime:   time.Unix(0, r.Expires).UTC(),
+	}
+
+	if r.Signatures != 0 {
+		out.SignaturesUsed = len(r.Used)
 	}
 	if r.NewRule != nil {
 		out.Rule = describeRule(st, r.NewRule)
-		out.ChangesLogin = !st.Approvals.Rule(r.Mount, r.Key).SameLogin(r.NewRule)
+		out.ChangesLogin = !rule.SameLogin(r.NewRule)
+		out.ChangesRequester = r.NewRule.ChangesRequester(&rule.Rule)
 	}
 	for _, d := range r.Approvals {
 		out.Approvals = append(out.Approvals, describeDecision(d))
@@ -139,10 +171,24 @@ func ApprovalRuleOf(st *state.State, k *keystate.Key) *wire.ApprovalRule {
 }
 
 func describeRule(st *state.State, r *approval.Rule) *wire.ApprovalRule {
-	return &wire.ApprovalRule{
-		AuthMount: authPath(st, r.AuthMount), Role: r.Role, Approvers: r.Approvers, Required: r.Required,
-		TTL: r.TTL, MaxSignatures: r.MaxSignatures, LoginFingerprint: r.Trust, LoginChanged: trustedLogin(st, r) == nil,
+	out := &wire.ApprovalRule{
+		AuthMount:        authPath(st, r.AuthMount),
+		Role:             r.Role,
+		Approvers:        r.Approvers,
+		Required:         r.Required,
+		TTL:              r.TTL,
+		MaxSignatures:    r.MaxSignatures,
+		LoginFingerprint: r.Trust,
+		LoginChanged:     approverParty.trustedLogin(st, r.ApproverPin()) == nil,
+		SameToken:        r.SameToken,
 	}
+	if pin := r.Requester; pin != nil {
+		out.RequesterMount = authPath(st, pin.AuthMount)
+		out.RequesterRole = pin.Role
+		out.RequesterFingerprint = pin.Trust
+		out.RequesterChanged = requesterParty.trustedLogin(st, pin) == nil
+	}
+	return out
 }
 
 // authPath returns the path of an auth method without "auth/", or "" if the method no longer exists.

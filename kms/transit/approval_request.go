@@ -127,11 +127,27 @@ func checkRemark(field, text string) error {
 	return nil
 }
 
-// summedFile matches the file name that sha256sum prints after a digest.
-var summedFile = regexp.MustCompile(` [ *].*$`)
+var (
+	// summedFile matches the file name that sha256sum prints after a digest.
+	summedFile = regexp.MustCompile(` [ *].*$`)
+	// hexDigest matches text that is at least as long as a SHA-224 digest.
+	hexDigest = regexp.MustCompile(`[0-9a-f]{56}`)
+)
+
+// hidesDigest reports whether the file name in a line of sha256sum contains another digest than the line's own, as it
+// does when two lines are joined. A file may be named after its own digest, as in a container image.
+func hidesDigest(line, digest string) bool {
+	_, own, _ := strings.Cut(digest, ":")
+	name := strings.ToLower(summedFile.FindString(line))
+	return hexDigest.MatchString(strings.ReplaceAll(name, own, " "))
+}
 
 // askToSign copies the key version and the digests, or their number, from req to ask.
 func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.ApprovalRequest, ask *approval.Ask) error {
+	if err := checkPinnedRequester(c.View.State, rule, &ask.Requester); err != nil {
+		return err
+	}
+
 	v, err := ProducingVersion(c, k, req.KeyVersion.Value, "signing")
 	switch most := min(rule.MaxSignatures, maxDigests); {
 	case err != nil:
@@ -147,6 +163,10 @@ func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.
 		if !ok {
 			return errs.Invalid("digests", "must be SHA-256 digests in hex, or ALGORITHM:HEX for another hash that "+
 				"a key of type %s signs; check entry %d", k.Type, i+1)
+		}
+		if hidesDigest(text, digest) {
+			return errs.Invalid("digests", "has a second digest in the file name of entry %d; separate the digests "+
+				"with commas or line breaks, or leave out the file names", i+1)
 		}
 		if !slices.Contains(ask.Digests, digest) {
 			ask.Digests = append(ask.Digests, digest)

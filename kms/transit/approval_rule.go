@@ -1,7 +1,6 @@
 package transit
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -86,7 +85,7 @@ func (s *Service) RemoveApprovalRule(ctx context.Context, c *node.Call, ref KeyR
 	return err
 }
 
-// changeRule writes the rule in req, or removes the rule if req is nil. It calls allow if that weakens the rule.
+// changeRule writes the rule in req, or removes the rule if req is nil. allow gets the old rule, or nil.
 func (s *Service) changeRule(
 	ctx context.Context, c *node.Call, ref KeyRef, op node.Operation, req *wire.ApprovalRuleRequest,
 	allow func(*node.Call, *gate.Admission, *approval.KeyRule, *approval.SetRule) error,
@@ -102,15 +101,18 @@ func (s *Service) changeRule(
 				return nil, err
 			}
 		}
+		if err := allow(c, a, old, cmd); err != nil {
+			return nil, err
+		}
+
 		switch {
 		case old == nil && req == nil, old != nil && old.Equal(cmd.Rule):
 			return nil, nil
 		case old == nil:
 			warnOfNewRule(c, k)
-		case cmd.Rule.Weakens(&old.Rule):
-			err = allow(c, a, old, cmd)
 		}
-		return cmd, err
+		warnOfSharedSubject(c, cmd.Rule)
+		return cmd, nil
 	})
 	if err != nil || req == nil {
 		return nil, err
@@ -122,13 +124,21 @@ func (s *Service) changeRule(
 	return ApprovalRuleOf(c.View.State, k), nil
 }
 
+// allowByApprovers requires an approved request for a change that weakens the rule.
 func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
+	if old == nil || !cmd.Rule.Weakens(&old.Rule) {
+		return nil
+	}
+
 	request := c.View.Approvals.ForChange(old, cmd.Rule, c.Now())
 	switch r := cmd.Rule; {
 	case request == nil && r != nil && r.AuthMount == old.AuthMount && r.Role == old.Role && r.Trust != old.Trust:
 		return errs.Errorf(errs.ApprovalRequired, "the settings of auth/%s or its role %s have changed since the "+
 			"approval rule of the key %s was written, and trusting the new ones needs approval; put the old settings "+
 			"back, or ask for exactly this change", authPath(c.View.State, r.AuthMount), r.Role, old.Key)
+	case request == nil && r != nil && r.ChangesRequester(&old.Rule):
+		return errs.Errorf(errs.ApprovalRequired, "this changes which logins the key %s trusts to ask and sign, "+
+			"which needs approval; ask for exactly this change, and repeat it once it is approved", old.Key)
 	case request == nil:
 		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
 			"approval; ask for exactly this change, and repeat it once it is approved", old.Key)
@@ -141,6 +151,10 @@ func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cm
 // allowByShares accepts only a root token that the holders of the shares have just generated. The initial root token
 // is older than every rule, and a root token that another token created has a different path.
 func allowByShares(c *node.Call, _ *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
+	if old == nil {
+		return errs.Errorf(errs.BadRequest, "the key %s has no approval rule to recover; write one instead", cmd.Key)
+	}
+
 	t := c.Token
 	if t.Path != authstate.RootPath || t.Created <= old.Changed || c.Now()-t.Created > int64(recoveryWindow) {
 		return errs.Errorf(errs.ApprovalNotAllowed, "recovering an approval rule needs a root token that was "+
@@ -159,6 +173,19 @@ func warnOfNewRule(c *node.Call, k *keystate.Key) {
 	}
 }
 
+// warnOfSharedSubject warns if Signet can't count each account once under the rule, which may be nil.
+func warnOfSharedSubject(c *node.Call, rule *approval.Rule) {
+	if rule == nil || rule.Required == 1 {
+		return
+	}
+
+	login := approverParty.trustedLogin(c.View.State, rule.ApproverPin())
+	if login != nil && login.role.Subject != "" {
+		c.Warn("the approvers' role has a bound_subject, so they all share one account at the identity provider, " +
+			"and Signet can tell them apart only by their names")
+	}
+}
+
 // parseRule validates a rule for k, and adds it to the audit record.
 func parseRule(c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.ApprovalRuleRequest) (*approval.Rule, error) {
 	if !approval.Fits(k) {
@@ -167,7 +194,15 @@ func parseRule(c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.Appro
 	if err := checkApprovers(req.Approvers); err != nil {
 		return nil, err
 	}
-	ttl, most := cmp.Or(req.TTL.Value, defaultRuleTTL), cmp.Or(req.MaxSignatures.Value, defaultSignatures)
+
+	ttl := defaultRuleTTL
+	if req.TTL.Set {
+		ttl = req.TTL.Value
+	}
+	most := int64(defaultSignatures)
+	if req.MaxSignatures.Set {
+		most = req.MaxSignatures.Value
+	}
 	switch n := req.Required.Value; {
 	case n < 1 || n > int64(min(maxRequired, len(req.Approvers))):
 		return nil, errs.Invalid("required", "must be from 1 to %d, and at most the number of approvers", maxRequired)
@@ -176,16 +211,28 @@ func parseRule(c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.Appro
 	case most < 1 || most > maxSignatures:
 		return nil, errs.Invalid("max_signatures", "must be from 1 to %d", maxSignatures)
 	}
-	m := c.View.Mounts().At("auth/" + strings.TrimPrefix(strings.Trim(req.AuthMount.Value, "/"), "auth/") + "/")
-	login, err := currentLogin(c.View.State, m, req.Role.Value)
+
+	login, err := approverParty.pin(c.View.State, req.AuthMount.Value, req.Role.Value)
 	if err != nil {
 		return nil, err
 	}
 	rule := &approval.Rule{
-		AuthMount: m.UUID, Role: req.Role.Value, Trust: login.trust(),
-		Approvers: slices.Sorted(slices.Values(req.Approvers)),
-		Required:  int(req.Required.Value), TTL: int64(ttl / time.Second), MaxSignatures: int(most),
+		AuthMount:     login.AuthMount,
+		Role:          login.Role,
+		Trust:         login.Trust,
+		Approvers:     slices.Sorted(slices.Values(req.Approvers)),
+		Required:      int(req.Required.Value),
+		TTL:           int64(ttl / time.Second),
+		MaxSignatures: int(most),
+		SameToken:     req.SameToken.Value,
 	}
+	if req.RequesterMount.Value != "" || req.RequesterRole.Value != "" {
+		rule.Requester, err = requesterParty.pin(c.View.State, req.RequesterMount.Value, req.RequesterRole.Value)
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	noteRule(a, describeRule(c.View.State, rule))
 	return rule, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // NeedsApproval reports whether the key has an approval rule. It doesn't check the caller's policies.
@@ -60,22 +61,31 @@ func (s *Service) checkApproval(
 	}
 	use := &approval.Use{Mount: k.Mount, Key: k.Name, Version: v.Number, Requester: requester, Digest: digest}
 	st := c.View.State
+	use.CountListed = st.AtLevel(stored.Release07Level)
 	request := st.Approvals.ForSignature(use, c.Now())
-	if request != nil && !request.Covers(digest) {
+	if request != nil && use.Counts(request) {
 		if st, err = s.countSignature(*c, use); err != nil {
 			return err
 		}
 		request = st.Approvals.ForSignature(use, c.Now())
 	}
 	if !request.Covers(digest) {
-		return errs.Errorf(errs.ApprovalRequired,
-			"the key %s signs only with approval, and your login has no approved request for version %d that lists "+
-				"the digest %s or has a signature left; ask for approval first", k.Name, v.Number, digest)
+		return errNotApproved(st, use)
 	}
 	c.SignsUnder(k, request)
 	noteApproved(a, st, request)
 	a.Note(wire.AuditApprovalDigest, digest)
 	return nil
+}
+
+func errNotApproved(st *state.State, use *approval.Use) error {
+	advice := "ask for approval first"
+	if rule := st.Approvals.Rule(use.Mount, use.Key); rule != nil && rule.SameToken {
+		advice += ", and sign with the token that asked, because the key's rule sets same_token"
+	}
+	return errs.Errorf(errs.ApprovalRequired,
+		"the key %s signs only with approval, and your login has no approved request for version %d that lists "+
+			"the digest %s or has a signature left; %s", use.Key, use.Version, use.Digest, advice)
 }
 
 // countSignature commits use, and returns the resulting state. It works on a copy of the call, because Confirm must

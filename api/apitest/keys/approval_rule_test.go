@@ -86,6 +86,10 @@ func TestApprovalRuleIsRecoveredWithTheShares(t *testing.T) {
 		return k.Node.Post(k.path+"/approval-rule/recover", token, k.Rule(object{"approvers": approvers}))
 	}
 	k.notAllowed(recoverAs(k.root, "dee,eve"))
+	k.notAllowed(recoverAs(k.root, "ann,bob"))    // stricter
+	k.notAllowed(recoverAs(k.root, "ann,bob,cy")) // unchanged
+	k.Node.Must("transit/keys/free", object{"type": "ed25519"})
+	k.badRequest(k.Node.Post("transit/keys/free/approval-rule/recover", k.root, k.Rule(nil)))
 	k.notAllowed(recoverAs(k.createToken(k.root, "create-orphan", nil), "dee,eve"))
 	k.root = fixture.GenerateRootToken(t, k.Node, k.Node.Shares())
 	k.needsApproval(k.sign(k.root, "a"))

@@ -27,6 +27,8 @@ type Identity struct {
 	Name  string            // follows the mount's name in the token's display name
 	Meta  map[string]string // the token's metadata, which profiles and the audit log trust
 	Proof func() []byte     // returns what a service token keeps for auth.Renewer; it is never shown
+
+	BatchProof func() []byte // see auth.Login; it may be nil
 }
 
 // Attempt is one login, or the explanation of one.

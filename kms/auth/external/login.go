@@ -70,7 +70,7 @@ func (a *Attempt) login(id *Identity) *auth.Login {
 	role := a.Role
 	return &auth.Login{
 		Role: auth.Role{Name: role.Name, TokenSettings: role.TokenSettings},
-		Meta: id.Meta, DisplayName: displayName(a.Mount, id),
+		Meta: id.Meta, DisplayName: displayName(a.Mount, id), BatchProof: id.BatchProof,
 		Fields: map[string]string{"mount": a.Mount.Name()},
 		Command: func(t authstate.Token, batch bool) state.Command {
 			cmd := &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}

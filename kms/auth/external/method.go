@@ -86,7 +86,7 @@ func (x *Method) WriteConfig(ctx context.Context, c *node.Call, rest, operation 
 		if err := change(a, &config); err != nil {
 			return nil, err
 		}
-		warnIfApproversLockedOut(c, m, &config, "", nil)
+		warnIfRuleBreaks(c, m, &config, "", nil)
 		end := old != nil && narrowsTrust(old.JWT, config.JWT) && endsUnproven(c, m, "")
 		return &authstate.PutExternalConfig{Config: config, Basis: stored.BasedOn(old), EndUnproven: end}, nil
 	})

@@ -93,7 +93,7 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 		c.WarnMinor(auth.FractionWarnings(&req)...)
 		err := x.auth.ChangeRole(ctx, c, a, m, &r.TokenSettings, req)
 		c.Warn(widening(old, &r, bindings)...)
-		warnIfApproversLockedOut(c, m, c.View.ExternalConfig(m), name, &r)
+		warnIfRuleBreaks(c, m, c.View.ExternalConfig(m), name, &r)
 		end := err == nil && narrows(old, &r, bindings) && endsUnproven(c, m, name)
 		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old), EndUnproven: end}, err
 	})
@@ -110,7 +110,7 @@ func (x *Method) DeleteRole(ctx context.Context, c *node.Call, name string) erro
 		}
 		noteRole(a, m, name)
 		c.WarnIfGone(r == nil, "role")
-		warnIfApproversLockedOut(c, m, c.View.ExternalConfig(m), name, nil)
+		warnIfRuleBreaks(c, m, c.View.ExternalConfig(m), name, nil)
 		return &authstate.DeleteExternalRole{Name: m.RoleName(name)}, nil
 	})
 	return err

@@ -86,7 +86,11 @@ func (b bound) nearMiss(claim jsontext.Value) string {
 // of the attempt has failed.
 func (v *verification) identity() *external.Identity {
 	v.checkBoundClaims()
-	id := &external.Identity{Meta: make(map[string]string, len(v.rule.mapped)+1), Proof: v.proof}
+	id := &external.Identity{
+		Meta:       make(map[string]string, len(v.rule.mapped)+1),
+		Proof:      v.proof,
+		BatchProof: v.batchProof,
+	}
 	user := v.claims[v.role.UserClaim]
 	if v.role.UserClaimPointer {
 		user = v.claims.find(v.role.UserClaim)

@@ -26,13 +26,11 @@ const maxKeptClaims = 16 << 10
 // proof is what a service token keeps of its login, as JSON in authstate.Token.Proof. It has no
 // signature, so nobody can log in with it. Later releases may add fields, which this one ignores.
 type proof struct {
-	Issuer string `json:"i"`           // authstate.JWTConfig.IssuerName
 	Client string `json:"o,omitempty"` // oidc_client_id, if a person logged in through the provider
 	Keys   string `json:"k"`           // digest of authstate.JWTConfig.KeySources
 	Signer signer `json:"s"`
 	Rule   string `json:"r"` // digest of the role's bindings
-	Claims string `json:"c"` // a JSON object
-	access.TrustProof
+	access.LoginProof
 }
 
 // signer identifies the key that signed the JWT or ID token of a login.
@@ -63,10 +61,11 @@ func (v *verification) proof() []byte {
 	}
 	config := v.config
 	p := proof{
-		Issuer: config.IssuerName(), Keys: digestOf(config.KeySources()), Signer: signer{v.signer, string(v.token.Header.Alg)},
-		Rule: ruleDigest(v.role), Claims: string(payload),
+		Keys:       digestOf(config.KeySources()),
+		Signer:     signer{v.signer, string(v.token.Header.Alg)},
+		Rule:       ruleDigest(v.role),
+		LoginProof: v.loginProof(payload),
 	}
-	p.Trust = authstate.LoginTrust(config, v.role)
 	if v.role.OIDC {
 		p.Client = config.ClientID
 	}

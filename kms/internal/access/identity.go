@@ -3,8 +3,6 @@ package access
 import (
 	"strings"
 
-	"github.com/go-json-experiment/json"
-
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/approval"
@@ -12,24 +10,17 @@ import (
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
-// TrustProof is the part of a JWT or OIDC login's authstate.Token.Proof that identifies the settings of that login.
-type TrustProof struct {
-	Trust string `json:"t"` // authstate.LoginTrust
-}
-
 // LoginIdentity returns who made the login from which t descends. It never looks at a name or at metadata that the
 // creator of a token could choose. Error: errs.ApprovalNotAllowed.
 func LoginIdentity(v *replica.View, t *authstate.Token) (approval.Identity, error) {
-	for t != nil && len(t.Parent) != 0 {
-		t = v.Token(t.Parent)
-	}
+	t = loginToken(v, t)
 	if t == nil || t.LoginMount(v.Mounts()) == nil {
 		return approval.Identity{}, errs.Errorf(errs.ApprovalNotAllowed,
 			"this token doesn't come from a login, so Signet can't tell who you are; log in with an auth method")
 	}
 	m := t.LoginMount(v.Mounts())
 	role := t.Meta[authstate.LoginRole]
-	id := approval.Identity{AuthMount: m.UUID, Role: role, Name: role, Claims: t.Meta}
+	id := approval.Identity{AuthMount: m.UUID, Role: role, Name: role, Claims: t.Meta, Token: t.Accessor}
 	if !m.IsExternal() {
 		return id, nil
 	}
@@ -40,11 +31,26 @@ func LoginIdentity(v *replica.View, t *authstate.Token) (approval.Identity, erro
 			"your login's name is too long, isn't printable, or looks like a secret; use a role with another user_claim")
 	}
 	id.Name = name
-	var proof TrustProof
-	if json.Unmarshal(t.Proof.Reveal(), &proof) == nil { // the proofs of other methods aren't JSON
-		id.Trust = proof.Trust
+	if m.Type != mounts.JWTMount && m.Type != mounts.OIDCMount {
+		return id, nil
 	}
+
+	proof, person := readProof(t)
+	if person.isUnverifiedEmail(name) {
+		return approval.Identity{}, errs.Errorf(errs.ApprovalNotAllowed, "your identity provider hasn't verified "+
+			"your email address (email_verified is false); verify it there, and log in again")
+	}
+	id.Trust = proof.Trust
+	id.Account = proof.account(person)
 	return id, nil
+}
+
+// loginToken returns the oldest ancestor of t, or nil if that token is gone.
+func loginToken(v *replica.View, t *authstate.Token) *authstate.Token {
+	for t != nil && len(t.Parent) != 0 {
+		t = v.Token(t.Parent)
+	}
+	return t
 }
 
 // ExactName reports whether a name lacks the marks that a login leaves when it shortens, redacts, or repairs a user

@@ -101,7 +101,7 @@ func (c *Vote) Check(t *Table, now int64) error {
 	if err := c.Voter.checkApprover(&t.Rule(c.Mount, c.Key).Rule); err != nil || c.Deny {
 		return err
 	}
-	return r.checkApproval(c.Voter.Name)
+	return r.checkApproval(&c.Voter)
 }
 
 func (c *Vote) Apply(tx *Txn) error {
@@ -109,7 +109,8 @@ func (c *Vote) Apply(tx *Txn) error {
 	if err := c.Check(tx.Table, now); err != nil {
 		return err
 	}
-	r, decision := *tx.Request(c.Ref), Decision{c.Voter.Name, now, c.Comment}
+	r := *tx.Request(c.Ref)
+	decision := Decision{Name: c.Voter.Name, Time: now, Comment: c.Comment, Account: c.Voter.Account}
 	if c.Deny {
 		tx.close(&r, wire.ApprovalDenied, &decision)
 		return nil
@@ -131,19 +132,29 @@ type Cancel struct {
 
 func (c *Cancel) Apply(tx *Txn) error {
 	if r := tx.Request(c.Ref); r != nil {
-		tx.close(r, wire.ApprovalCanceled, &Decision{c.By, tx.keys.Time, c.Comment})
+		tx.close(r, wire.ApprovalCanceled, &Decision{Name: c.By, Time: tx.keys.Time, Comment: c.Comment})
 	}
 	return nil
 }
 
 // Use counts a digest toward one of the requester's approved requests, before the digest is signed. It changes
-// nothing if a request covers the digest already. Result: nil.
+// nothing if the digest is already counted. Result: nil.
 type Use struct {
 	Mount     string   `codec:"m"`
 	Key       string   `codec:"n"`
 	Version   uint32   `codec:"v"`
 	Requester Identity `codec:"w"`
 	Digest    string   `codec:"d"`
+	// CountListed also counts a digest that the request lists, so that the request can show as completed.
+	CountListed bool `codec:"l,omitempty"`
+}
+
+// Counts reports whether c would add its digest to the used digests of r.
+func (c *Use) Counts(r *Request) bool {
+	if c.CountListed {
+		return !slices.Contains(r.Used, c.Digest)
+	}
+	return !r.Covers(c.Digest)
 }
 
 func (c *Use) Apply(tx *Txn) error {
@@ -151,7 +162,7 @@ func (c *Use) Apply(tx *Txn) error {
 	if old == nil {
 		return stateerr.ErrApprovalRequired
 	}
-	if r := *old; !r.Covers(c.Digest) {
+	if r := *old; c.Counts(old) {
 		r.Used = append(slices.Clip(r.Used), c.Digest)
 		tx.put(r)
 	}

@@ -16,13 +16,27 @@ const (
 	PendingSeconds   = 24 * 60 * 60 // how long a request waits for its approvals
 )
 
-// Identity says who logged in. It is the same for every login of one person or job.
+// Identity says who logged in. Apart from Token, it is the same for every login of one person or job.
 type Identity struct {
 	AuthMount string            `codec:"a"` // the UUID of the auth method
 	Role      string            `codec:"r"`
 	Name      string            `codec:"n"`
 	Claims    map[string]string `codec:"c,omitempty"` // the login's metadata, which includes its role
 	Trust     string            `codec:"p,omitempty"` // authstate.LoginTrust at the login, if the token records it
+
+	// Account is a hash of the login's issuer and subject, which stay the same when a person changes their name.
+	// It is empty if the login has no subject of its own.
+	Account string `codec:"s,omitempty"`
+	Token   string `codec:"k,omitempty"` // the accessor of the login's token
+}
+
+// Pin returns the role of the login, and the settings that accepted it.
+func (i *Identity) Pin() Pin {
+	return Pin{AuthMount: i.AuthMount, Role: i.Role, Trust: i.Trust}
+}
+
+func (i *Identity) hasAccount(account string) bool {
+	return account != "" && account == i.Account
 }
 
 // Equal reports whether i and o are the same job. Two runs of one pipeline differ only in their claims.
@@ -60,7 +74,7 @@ type Request struct {
 	Created   int64      `codec:"c"`
 	Expires   int64      `codec:"e"`
 	Approvals []Decision `codec:"a,omitempty"`
-	Used      []string   `codec:"u,omitempty"` // the digests that count toward Signatures
+	Used      []string   `codec:"u,omitempty"` // the digests that Use has counted
 	Closed    string     `codec:"x,omitempty"` // the final state, unless the request is open or has expired
 	ClosedBy  *Decision  `codec:"b,omitempty"`
 }
@@ -70,6 +84,7 @@ type Decision struct {
 	Name    string `codec:"n"`
 	Time    int64  `codec:"t"`
 	Comment string `codec:"c,omitempty"`
+	Account string `codec:"s,omitempty"` // see Identity.Account
 }
 
 // State returns the state of r at the given time, such as wire.ApprovalPending.
@@ -96,14 +111,31 @@ func (r *Request) Covers(digest string) bool {
 	return r != nil && (slices.Contains(r.Digests, digest) || slices.Contains(r.Used, digest))
 }
 
-// checkApproval returns a refusal unless the named approver can add an approval to the open request r.
-func (r *Request) checkApproval(name string) error {
+// Completed reports whether r has served its purpose. A number of signatures is only an upper limit, so the requester
+// doesn't have to use all of them.
+func (r *Request) Completed(now int64) bool {
+	state := r.State(now)
+	if len(r.Used) == 0 || state == wire.ApprovalDenied {
+		return false
+	}
+	if r.Signatures == 0 {
+		return len(r.Used) == len(r.Digests)
+	}
+
+	endedByRequester := r.ClosedBy != nil && r.ClosedBy.Name == r.Requester.Name
+	return len(r.Used) == r.Signatures || endedByRequester || state == wire.ApprovalExpired
+}
+
+// checkApproval returns a refusal unless the voter can add an approval to the open request r.
+func (r *Request) checkApproval(voter *Identity) error {
 	switch {
 	// The requester's auth method doesn't matter, because one person may be able to log in at several.
-	case strings.EqualFold(name, r.Requester.Name):
+	case strings.EqualFold(voter.Name, r.Requester.Name), voter.hasAccount(r.Requester.Account):
 		return stateerr.ErrOwnRequest
-	case slices.ContainsFunc(r.Approvals, func(d Decision) bool { return d.Name == name }):
+	case slices.ContainsFunc(r.Approvals, func(d Decision) bool { return d.Name == voter.Name }):
 		return stateerr.ErrApprovedTwice
+	case slices.ContainsFunc(r.Approvals, func(d Decision) bool { return voter.hasAccount(d.Account) }):
+		return stateerr.ErrAccountApproved
 	case len(r.Approvals) >= r.Required:
 		return stateerr.ErrFullyApproved
 	}

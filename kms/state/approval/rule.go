@@ -11,6 +11,46 @@ type Rule struct {
 	Required      int      `codec:"q" json:"required"`
 	TTL           int64    `codec:"t" json:"ttl"` // the seconds for which an approved request is valid
 	MaxSignatures int      `codec:"s" json:"max_signatures"`
+
+	Requester *Pin `codec:"w,omitempty" json:"requester,omitzero"`  // nil if any login may ask for signatures
+	SameToken bool `codec:"k,omitempty" json:"same_token,omitzero"` // only the token that asked can sign
+}
+
+// Pin names a JWT or OIDC role, together with the settings that it must have had at a login.
+type Pin struct {
+	AuthMount string `codec:"a" json:"auth_mount"` // the UUID of the auth method
+	Role      string `codec:"r" json:"role"`
+	Trust     string `codec:"p" json:"trust"` // authstate.LoginTrust
+}
+
+// ApproverPin returns the login that the approvers must use.
+func (r *Rule) ApproverPin() *Pin {
+	return &Pin{AuthMount: r.AuthMount, Role: r.Role, Trust: r.Trust}
+}
+
+// MayAskToSign reports whether the rule accepts a request for signatures from the given login.
+func (r *Rule) MayAskToSign(id *Identity) bool {
+	return r.Requester == nil || *r.Requester == id.Pin()
+}
+
+// IsRequester reports whether the rule treats the caller as the job that made the request.
+func (r *Rule) IsRequester(caller *Identity, request *Request) bool {
+	if r.SameToken && caller.Token != request.Requester.Token {
+		return false
+	}
+	return caller.Equal(&request.Requester)
+}
+
+// ChangesRequester reports whether r changes who can ask or sign in a way that needs approval. That includes the first
+// pin, which tells approvers and verifiers to trust settings that one administrator may have written.
+func (r *Rule) ChangesRequester(old *Rule) bool {
+	switch {
+	case old.SameToken && !r.SameToken:
+		return true
+	case r.Requester == nil || old.Requester == nil:
+		return r.Requester != old.Requester
+	}
+	return *r.Requester != *old.Requester
 }
 
 // KeyRule is the rule of one key.
@@ -23,6 +63,9 @@ type KeyRule struct {
 
 // Valid reports whether r can be satisfied, and only with at least one approval.
 func (r *Rule) Valid() bool {
+	if r.Requester != nil && r.Requester.Trust == "" {
+		return false
+	}
 	return r.Trust != "" && r.Required >= 1 && r.Required <= len(r.Approvers) && r.TTL > 0 && r.MaxSignatures > 0
 }
 
@@ -31,10 +74,10 @@ func (r *Rule) SameLogin(o *Rule) bool {
 	return r.AuthMount == o.AuthMount && r.Role == o.Role && r.Trust == o.Trust
 }
 
-// Weakens reports whether r allows something that old doesn't. A nil r stands for the removal of the rule.
+// Weakens reports whether r allows or trusts something that old doesn't. A nil r stands for the removal of the rule.
 func (r *Rule) Weakens(old *Rule) bool {
 	isNew := func(name string) bool { return !slices.Contains(old.Approvers, name) }
-	return r == nil || !r.SameLogin(old) || slices.ContainsFunc(r.Approvers, isNew) ||
+	return r == nil || !r.SameLogin(old) || r.ChangesRequester(old) || slices.ContainsFunc(r.Approvers, isNew) ||
 		r.Required < old.Required || r.TTL > old.TTL || r.MaxSignatures > old.MaxSignatures
 }
 

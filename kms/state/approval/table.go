@@ -43,19 +43,24 @@ func (t *Table) Requests(mount, key string) []*Request {
 	return all
 }
 
-// ForSignature returns an approved request that covers the signature. Failing that, it returns the oldest one that
-// has a signature left, or nil.
-func (t *Table) ForSignature(use *Use, now int64) (spare *Request) {
+// ForSignature returns the approved request under which the requester can make the signature, or nil. It prefers the
+// newest request that lists the digest, then one that has counted it, and then the oldest one with a signature left.
+func (t *Table) ForSignature(use *Use, now int64) *Request {
+	rule := t.Rule(use.Mount, use.Key)
+
+	var listed, counted, spare *Request
 	for _, r := range t.Requests(use.Mount, use.Key) {
 		switch {
-		case !r.Approved(now) || r.Version != use.Version || !r.Requester.Equal(&use.Requester):
+		case !r.Approved(now) || r.Version != use.Version || !rule.IsRequester(&use.Requester, r):
+		case slices.Contains(r.Digests, use.Digest):
+			listed = r
 		case r.Covers(use.Digest):
-			return r
+			counted = r
 		case spare == nil && len(r.Used) < r.Signatures:
 			spare = r
 		}
 	}
-	return spare
+	return cmp.Or(listed, counted, spare)
 }
 
 // ForChange returns an approved request to replace old with the given rule, which is nil for a removal. It returns

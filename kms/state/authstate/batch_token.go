@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Values of a role's TokenType. The empty string means DefaultService.
@@ -40,7 +42,8 @@ type Batch struct {
 // its count, both as varints.
 //
 // The content of a batch token is its Batch, the creation time, the display name, the token role,
-// the list of bound addresses, and a list of metadata names and values.
+// the list of bound addresses, and a list of metadata names and values. From stored.Release07Level, the
+// token's Proof follows as a text, unless it is empty.
 const (
 	batchFormat = 1
 	batchHead   = 1 + 4*8
@@ -82,7 +85,11 @@ func BatchContent(b *Batch, t *Token) []byte {
 	for _, name := range slices.Sorted(maps.Keys(t.Meta)) {
 		meta = append(meta, name, t.Meta[name])
 	}
-	return appendBatchList(out, meta)
+	out = appendBatchList(out, meta)
+	if len(t.Proof) != 0 {
+		out = appendBatchText(out, string(t.Proof))
+	}
+	return out
 }
 
 // batchAccessor starts the name under which a batch token appears in audit records, rate limits and
@@ -102,6 +109,10 @@ func BatchToken(content, hash []byte) *Token {
 		Created: int64(r.number()), DisplayName: r.text(), Role: r.text(), BoundCIDRs: r.list(), batch: b,
 	}
 	meta := r.list()
+	if r.rest != "" {
+		t.Proof = stored.Secret(r.text())
+		r.bad = r.bad || len(t.Proof) == 0
+	}
 	if !r.done() || len(meta)%2 != 0 {
 		return nil
 	}
