@@ -29,6 +29,15 @@ import (
 // Disable requires the delete capability, and sudo for an auth method or a shorter grace period.
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
 func (s *Service) Disable(ctx context.Context, c *node.Call, r Ref, grace *time.Duration) error {
+	return s.disable(ctx, c, r, grace, false)
+}
+
+// ForceDisable is like Disable, but also deletes an auth method at which a key's approvers log in.
+func (s *Service) ForceDisable(ctx context.Context, c *node.Call, r Ref, grace *time.Duration) error {
+	return s.disable(ctx, c, r, grace, true)
+}
+
+func (s *Service) disable(ctx context.Context, c *node.Call, r Ref, grace *time.Duration, force bool) error {
 	if r.Kind == AuditDevices {
 		if found, err := s.disableDevice(c, r.Path); found {
 			return err
@@ -59,7 +68,7 @@ func (s *Service) Disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 			if grace != nil {
 				return nil, errs.Errorf(errs.BadRequest, "an auth method has no grace period: its roles and tokens are removed at once")
 			}
-			return cmd, nil
+			return cmd, checkApprovalRules(c, a, m, force)
 		}
 		keys := c.View.KeysOf(m.UUID)
 		least := mounts.DefaultGrace

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -63,10 +62,17 @@ func newAuthDisableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "disable MOUNT", Short: "disable an auth method", Args: cli.ExactArgs("MOUNT"),
 		Long: `Disables the auth method at auth/MOUNT, and immediately deletes its settings,
-roles, and tokens. Requires the sudo capability.`,
+roles, and tokens. Requires the sudo capability.
+
+If a key's approvers log in with the method, the command fails unless you add
+--force. You then need the unseal key shares to recover the key's approval rule.`,
 	}
+	force := cmd.Flags().Bool("force", false, "disable the method even if that locks out a key's approvers")
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
-		return disable(ctx, c, m, authPath(args[0]), wire.Duration{})
+		if *force {
+			return disable(ctx, c, m, authPath(args[0]), m.ForceDisable)
+		}
+		return disable(ctx, c, m, authPath(args[0]), m.Disable)
 	})
 }
 

@@ -28,19 +28,21 @@ deleted immediately.`,
 		if grace.Set && grace.Value == 0 {
 			return cli.Usage(cmd, "a grace period of 0 destroys the keys at once: disable the mount, then run signet mount destroy")
 		}
-		return disable(ctx, c, m, args[0], grace)
+		if !grace.Set {
+			return disable(ctx, c, m, args[0], m.Disable)
+		}
+		return disable(ctx, c, m, args[0], func(ctx context.Context, path string) error {
+			return m.DisableAfter(ctx, path, grace.Value)
+		})
 	})
 }
 
-func disable(ctx context.Context, c *cli.Env, m client.Mounts, path string, grace wire.Duration) error {
+// disable calls remove for the mount at path, and prints the result.
+func disable(
+	ctx context.Context, c *cli.Env, m client.Mounts, path string, remove func(context.Context, string) error,
+) error {
 	was, readErr := m.Read(ctx, path) // the server also reports success for a mistyped path
-	var err error
-	if grace.Set {
-		err = m.DisableAfter(ctx, path, grace.Value)
-	} else {
-		err = m.Disable(ctx, path)
-	}
-	if err != nil {
+	if err := remove(ctx, path); err != nil {
 		return err
 	}
 	path = strings.Trim(path, "/") + "/"
