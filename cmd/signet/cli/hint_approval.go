@@ -28,7 +28,7 @@ func approvalHints(err *client.Error) []string {
 	case err.Code == wire.ApprovalNotAllowed:
 		return []string{
 			"see how you are logged in with: signet token lookup" + envTokenNote(),
-			"see the approvers, and the role that they must log in with: signet approval rule read " + k.Args(),
+			"see who may ask and approve, and with which roles: signet approval rule read " + k.Args(),
 		}
 	case isRequest && (err.Code == wire.BadTransition || err.Code == wire.NotFound):
 		return []string{"see the key's requests with: signet approval list " + k.Args()}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,8 +18,11 @@ import (
 
 // ownLogins holds the service tokens that a command has obtained by logging in by itself.
 type ownLogins struct {
-	mu     sync.Mutex // guards the fields below, since a command may call several nodes at once
+	mu     sync.Mutex // guards tokens, since a command may call several nodes at once
 	tokens []ownLogin
+
+	made atomic.Bool // whether the command has logged in, even for a batch token
+	held sync.Map    // *client.Client → client.Secret; see HoldToken
 }
 
 type ownLogin struct {
@@ -38,6 +42,9 @@ func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
 		if c.hasIdempotencyKey {
 			c.Note("warning: --" + IdempotencyFlag + " belongs to one token, and each command logs in again, so it has no effect; run signet login --method first")
 		}
+		if logins != nil {
+			logins.made.Store(true)
+		}
 		if logins != nil && auth.TokenType != wire.BatchToken {
 			logins.mu.Lock()
 			defer logins.mu.Unlock()
@@ -45,7 +52,7 @@ func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
 			logins.tokens = append(logins.tokens, ownLogin{plain, auth, time.Now()})
 		}
 	}
-	return client.New(cfg)
+	return newHoldingClient(cfg, logins)
 }
 
 // ignoredLogin says why the login that the environment describes is not made. It returns "" if it is, or

@@ -27,6 +27,7 @@ func (c *cluster) ruleOf(key id, response settings) (*object, error) {
 	}
 	o := &object{id: id{ruleBlock, key.parent, key.name}, kind: c.kindOf(ruleBlock)}
 	o.loginChanged = !isZero(members["login_changed"])
+	o.requesterChanged = !isZero(members["requester_changed"])
 	return o, o.decode(members)
 }
 
@@ -38,8 +39,26 @@ func (c *cluster) readRule(name id) (*object, error) {
 	return key.rule, err
 }
 
-func completeRule(_ *object, s settings) error {
-	s["auth_mount"] = encode(strings.TrimPrefix(strings.Trim(s.text("auth_mount"), "/"), "auth/"))
+func completeRule(o *object, s settings) error {
+	for _, name := range []string{"auth_mount", "requester_mount"} {
+		s[name] = encode(strings.TrimPrefix(strings.Trim(s.text(name), "/"), "auth/"))
+	}
+
+	for _, name := range []string{"ttl", "max_signatures"} {
+		if isZero(s[name]) {
+			return &fault{name, "can't be 0; leave it out to get the default"}
+		}
+	}
+
+	// A stored rule has a role without a mount once that mount is disabled.
+	hasMount := s.text("requester_mount") != "" || o.requesterChanged
+	switch hasRole := s.text("requester_role") != ""; {
+	case hasMount && !hasRole:
+		return &fault{"requester_mount", "needs requester_role"}
+	case hasRole && !hasMount:
+		return &fault{"requester_role", "needs requester_mount"}
+	}
+
 	if s.number("required") > float64(len(s.list("approvers"))) {
 		return &fault{"required", "is more than the number of approvers"}
 	}
@@ -55,7 +74,10 @@ func writeRule(c *cluster, ch *change, body settings) error {
 }
 
 func (ch *change) needsApproval() bool {
-	return ch.block == ruleBlock && ch.old != nil && (len(ch.widening) > 0 || ch.old.loginChanged)
+	if ch.block != ruleBlock || ch.old == nil {
+		return false
+	}
+	return len(ch.widening) > 0 || ch.old.loginChanged || ch.old.requesterChanged
 }
 
 // approvalHint names the command that asks for exactly this change.
@@ -63,8 +85,14 @@ func (ch *change) approvalHint() string {
 	var flags []string
 	for _, name := range ch.names {
 		flag, values := strings.ReplaceAll(name, "_", "-"), []string{strings.Trim(ch.show(name), `"`)}
-		if name == "approvers" {
+		switch name {
+		case "approvers":
 			flag, values = "approver", ch.settings.list(name)
+		case "requester_mount", "requester_role":
+			values = []string{ch.settings.text(name)}
+		case "same_token":
+			flags = append(flags, fmt.Sprintf("--same-token=%t", !isZero(ch.settings[name])))
+			continue
 		}
 		flags = append(flags, "--"+flag+" '"+strings.ReplaceAll(strings.Join(values, ","), "'", `'\''`)+"'")
 	}
@@ -83,7 +111,7 @@ func (r *reader) rememberRule(old *object) {
 	}
 }
 
-// warnOfLockout warns if a rule's approvers can't approve, or won't be able to after the plan.
+// warnOfLockout warns if a rule's approvers can't approve or its job can't ask, either now or after the plan.
 func (r *reader) warnOfLockout(plan []*change) {
 	isPinned := func(name string) bool {
 		return !strings.HasPrefix(name, "token_") && !among("default_role oidc_client_secret_env application", name)
@@ -103,6 +131,16 @@ func (r *reader) warnOfLockout(plan []*change) {
 		case changed[idOf("auth_config", mount)] || changed[id{"role", mount, rule.settings.text("role")}]:
 			r.env.Note(fmt.Sprintf("warning: this plan changes the auth method or role of %s, so new logins won't be "+
 				"able to approve; add a second method or role, and switch the rule to it instead", rule))
+		}
+
+		mount = rule.settings.text("requester_mount")
+		switch {
+		case rule.requesterChanged:
+			r.env.Note(fmt.Sprintf("warning: the requester's auth method or role of %s has changed, so new logins "+
+				"can't ask for signatures until the approvers accept the new settings", rule))
+		case changed[idOf("auth_config", mount)] || changed[id{"role", mount, rule.settings.text("requester_role")}]:
+			r.env.Note(fmt.Sprintf("warning: this plan changes the requester's auth method or role of %s, so new "+
+				"logins won't be able to ask for signatures until the approvers accept the new settings", rule))
 		}
 	}
 }

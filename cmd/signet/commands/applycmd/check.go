@@ -192,6 +192,8 @@ func (o *object) references() (all []reference) {
 		add("", "key", o.parent+"/", o.name)
 		add("auth_mount", "auth", "", s.text("auth_mount"))
 		add("role", "role", s.text("auth_mount")+"/", s.text("role"))
+		add("requester_mount", "auth", "", s.text("requester_mount"))
+		add("requester_role", "role", s.text("requester_mount")+"/", s.text("requester_role"))
 	case "auth_config":
 		add("", "auth", "", o.name)
 	}

@@ -27,7 +27,7 @@ func safeToCreate(block string) (names string, ok bool) {
 	case "issuer":
 		return "issuer outbound alg key_type jwks_uri authorization_endpoint end_session_endpoint", true
 	case ruleBlock: // any rule is stricter than none
-		return "auth_mount role approvers required ttl max_signatures", true
+		return "auth_mount role approvers required ttl max_signatures requester_mount requester_role", true
 	case "rate_limit": // it applies in addition to the others
 		return "path rate interval per", true
 	}

@@ -2,6 +2,7 @@ package approvalcmd
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +22,7 @@ func NewCommand(c *cli.Env) *cobra.Command {
 type target struct {
 	client.Transit
 	sys     client.Sys
+	mount   string
 	key, id string // empty if the command has no such argument
 }
 
@@ -35,7 +37,7 @@ func onTarget(c *cli.Env, cmd *cobra.Command, do func(context.Context, target) e
 		}
 		var names [2]string
 		copy(names[:], args)
-		return do(ctx, target{cl.Transit(mount), cl.Sys(), names[0], names[1]})
+		return do(ctx, target{cl.Transit(mount), cl.Sys(), mount, names[0], names[1]})
 	})
 }
 
@@ -45,6 +47,7 @@ func newListCommand(c *cli.Env) *cobra.Command {
 		Long: `Lists the pending and approved requests of all keys on all mounts, newest first.
 It omits the keys whose requests you may not read. With a KEY, it lists that
 key's requests, including recently closed ones.`,
+		Example: "  signet approval list release --mine --field requests.0.id",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && !cmd.Flags().Changed("mount") {
 				return nil
@@ -52,6 +55,7 @@ key's requests, including recently closed ones.`,
 			return cli.ExactArgs("KEY")(cmd, args)
 		},
 	}
+	mine := cmd.Flags().Bool("mine", false, "list only the requests that your login made")
 	return onTarget(c, cmd, func(ctx context.Context, t target) (err error) {
 		var list wire.ApprovalList
 		if cmd.Flags().NArg() == 0 {
@@ -61,6 +65,9 @@ key's requests, including recently closed ones.`,
 		}
 		if err != nil {
 			return err
+		}
+		if *mine {
+			list.Requests = slices.DeleteFunc(list.Requests, func(r wire.Approval) bool { return !r.Mine })
 		}
 		if list.Truncated {
 			c.Note("warning: older requests were left out; name a key to see all of its requests")

@@ -2,6 +2,7 @@ package approvalcmd
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -24,8 +25,19 @@ func onRequest(
 		if err := fill(ctx, t); err != nil {
 			return err
 		}
-		w := &waiter{c: c, transit: t.Transit}
-		err := w.submit(ctx, Ask{t.key, *req})
+
+		w, err := newWaiter(ctx, c, t.Transit)
+		if err != nil {
+			return err
+		}
+		defer w.login.close()
+
+		err = w.submit(ctx, Ask{t.key, *req})
+		if err == nil && w.requests[0].SameToken && c.LoggedInItself() {
+			err = cli.WithHints(errors.New("nobody could use this request, because the key's rule sets same_token, "+
+				"and this command's login ends when it exits"),
+				"run signet login first, so that later commands have the same token")
+		}
 		if err == nil && *wait {
 			err = w.wait(ctx)
 		}
@@ -42,7 +54,8 @@ func newRequestCommand(c *cli.Env) *cobra.Command {
 		Use: "request KEY --reason TEXT {--file FILE | --digest DIGEST | --signatures N}", Short: "ask for approval to sign",
 		Long: `Asks a key's approvers to let you sign certain files, or a number of inputs that
 you choose later. Once they have approved, any tool that logs in with the same
-name and claims can sign. Cancel the request when you are done.
+name and claims can sign. If the key's rule sets --same-token, the tool needs
+the token that asked. Cancel the request when you are done.
 
 To ask, wait, sign, and cancel in one command, use "signet sign --ask" or
 "signet agent --ask" instead.`,

@@ -24,8 +24,26 @@ func newRuleReadCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(rule, cli.Columns(RuleRows("", &rule)...))
+		return t.printRule(c, rule)
 	})
+}
+
+// printRule prints a rule, and says how to close the gaps that it leaves.
+func (t target) printRule(c *cli.Env, rule wire.ApprovalRule) error {
+	if err := c.Print(rule, cli.Columns(RuleRows("", &rule)...)); err != nil {
+		return err
+	}
+
+	key := cli.KeyPath{Mount: t.mount, Name: t.key}
+	if !rule.SameToken {
+		c.Note(cli.Printable("another login with a job's details can use its approval; to prevent that, run: " +
+			"signet approval rule write " + key.Args("--same-token")))
+	}
+	if rule.RequesterRole == "" {
+		c.Note(cli.Printable("an administrator can ask in a job's name; to pin a jwt or oidc role, run: " +
+			"signet approval rule request " + key.Args("--requester-mount PATH --requester-role ROLE --reason REASON")))
+	}
+	return nil
 }
 
 type ruleFlags = cli.SettingFlags[wire.ApprovalRuleRequest, wire.ApprovalRule]
@@ -35,6 +53,8 @@ func addRuleFlags(c *cli.Env, cmd *cobra.Command) *ruleFlags {
 		{Name: "auth_mount", Arg: "path"},
 		{Name: "role", Arg: "role"},
 		{Name: "approvers", Flag: "approver", Arg: "person", Help: "replace the approvers with these exact user claims"},
+		{Name: "requester_mount", Arg: "path"},
+		{Name: "requester_role", Arg: "role"},
 	})
 }
 
@@ -75,7 +95,7 @@ func onRuleWrite(c *cli.Env, cmd *cobra.Command, write ruleWriter) *cobra.Comman
 		if err != nil {
 			return err
 		}
-		return c.Print(rule, cli.Columns(RuleRows("", &rule)...))
+		return t.printRule(c, rule)
 	})
 }
 
@@ -86,11 +106,13 @@ func newRuleWriteCommand(c *cli.Env) *cobra.Command {
 settings that you omit keep their values. Any change voids the open requests.
 
 You can add or tighten a rule alone. To weaken it, which includes adding an
-approver, first ask with "signet approval rule request".
+approver, or to change its pinned requester, first ask with
+"signet approval rule request".
 
 Requires read, update, and sudo on transit/keys/KEY/approval-rule.`,
 		Example: `  signet approval rule write release --auth-mount oidc --role approver --required 2 \
-    --approver ana@example.com,bob@example.com,cy@example.com`,
+    --approver ana@example.com,bob@example.com,cy@example.com \
+    --requester-mount github --requester-role release --same-token`,
 	}, client.Transit.SetApprovalRule)
 }
 

@@ -16,11 +16,22 @@ func listRows(requests []wire.Approval) []cli.Row {
 	rows := []cli.Row{{"MOUNT", "KEY", "ID", "STATE", "APPROVALS", "REQUESTER", "FOR", "REASON"}}
 	for _, r := range requests {
 		rows = append(rows, cli.Row{
-			cli.Literal(r.Mount), r.Key, r.ID, r.State, fmt.Sprintf("%d/%d", len(r.Approvals), r.Required),
-			r.Requester.Name, scope(r), quote(r.Reason),
+			verbatim(r.Mount), verbatim(r.Key), r.ID, state(r), fmt.Sprintf("%d/%d", len(r.Approvals), r.Required),
+			verbatim(r.Requester.Name), scope(r), verbatim(quote(r.Reason)),
 		})
 	}
 	return rows
+}
+
+// verbatim keeps a terminal from rewording one cell. A cli.Literal would also turn off the variants in its row.
+func verbatim(text string) cli.Variant { return cli.Variant{Piped: text, Terminal: text} }
+
+// state shows people that a request was used. Scripts get the API's state.
+func state(r wire.Approval) cli.Variant {
+	if r.Completed {
+		return cli.Variant{Piped: r.State, Terminal: "completed"}
+	}
+	return verbatim(r.State)
 }
 
 // quote marks free text. It collapses spaces, with which the text could wrap and imitate a row of the table.
@@ -53,14 +64,10 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 	add("id", r.ID)
 	add("mount", r.Mount)
 	add("key", r.Key)
-	add("state", r.State)
+	rows = append(rows, cli.Row{"state", state(r)})
 	add("created", cli.Cell(r.CreationTime))
 	add("expires", cli.Cell(r.ExpireTime))
-	add("requester", r.Requester.Name)
-	add("logged in at", "auth/"+r.Requester.AuthMount)
-	for _, name := range slices.Sorted(maps.Keys(r.Requester.Claims)) {
-		add("claim "+name, r.Requester.Claims[name])
-	}
+	rows = append(rows, requesterRows(r)...)
 	add("stated reason", quote(r.Reason))
 	add("asks for", scope(r))
 	for _, digest := range r.Digests {
@@ -76,6 +83,7 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 	if r.ChangesLogin {
 		add("WARNING", "this changes how approvers log in; whoever controls the new login can approve anything")
 	}
+	rows = append(rows, requesterChangeRows(r)...)
 	if r.RemoveRule {
 		add("WARNING", "without the rule, the key signs without anyone's approval")
 	}
@@ -84,7 +92,11 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 		add("approved by", decision(d))
 	}
 	if r.EndedBy != nil {
-		add(r.State+" by", decision(*r.EndedBy))
+		label := verbatim(r.State + " by")
+		if r.Completed {
+			label.Terminal = "closed by"
+		}
+		rows = append(rows, cli.Row{label, verbatim(decision(*r.EndedBy))})
 	}
 	return rows
 }
@@ -114,6 +126,17 @@ func RuleRows(prefix string, r *wire.ApprovalRule) (rows []cli.Row) {
 	add("login fingerprint", r.LoginFingerprint)
 	if r.LoginChanged {
 		add("login changed", "yes: the auth method or role has changed, so new logins can't approve")
+	}
+	if r.RequesterRole != "" {
+		add("requester mount", r.RequesterMount)
+		add("requester role", r.RequesterRole)
+		add("requester fingerprint", r.RequesterFingerprint)
+	}
+	if r.RequesterChanged {
+		add("requester changed", "yes: the job's auth method or role has changed, so new logins can't ask")
+	}
+	if r.SameToken {
+		add("same token", "yes")
 	}
 	return rows
 }

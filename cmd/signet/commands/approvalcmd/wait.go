@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,11 +27,20 @@ type Ask struct {
 	wire.ApprovalRequest
 }
 
-// Run submits the requests, waits until all of them are approved, and calls use. Before it returns, even after an
-// interrupt, it cancels the requests that are still open.
+// Run submits the requests, waits until all of them are approved, and calls use. It renews the client's token
+// throughout. Before it returns, even after an interrupt, it cancels the requests that are still open.
 func Run(ctx context.Context, c *cli.Env, t client.Transit, asks []Ask, use func() error) (err error) {
-	w := &waiter{c: c, transit: t}
+	var w *waiter
+	err = Retry(ctx, c, func() (err error) {
+		w, err = newWaiter(ctx, c, t)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	defer w.login.close()
 	defer func() { w.cancel(ctx, err) }()
+
 	for _, ask := range asks {
 		once := client.WithIdempotencyKey(ctx, rand.Text())
 		if err := Retry(ctx, c, func() error { return w.submit(once, ask) }); err != nil {
@@ -48,9 +58,7 @@ func Run(ctx context.Context, c *cli.Env, t client.Transit, asks []Ask, use func
 func Retry(ctx context.Context, c *cli.Env, call func() error) error {
 	for end, warned := time.Now().Add(maxOutage), false; ; warned = true {
 		err := call()
-		temporary := errors.Is(err, client.ErrUnavailable) || errors.Is(err, client.ErrRateLimited) ||
-			errors.Is(err, client.ErrOutcomeUnknown)
-		if !temporary || ctx.Err() != nil || time.Now().After(end) {
+		if !isTemporary(err) || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
 		if !warned {
@@ -60,6 +68,11 @@ func Retry(ctx context.Context, c *cli.Env, call func() error) error {
 			return err
 		}
 	}
+}
+
+func isTemporary(err error) bool {
+	return errors.Is(err, client.ErrUnavailable) || errors.Is(err, client.ErrRateLimited) ||
+		errors.Is(err, client.ErrOutcomeUnknown)
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
@@ -75,6 +88,16 @@ type waiter struct {
 	c        *cli.Env
 	transit  client.Transit
 	requests []wire.Approval // as they were last read
+	login    *keeper
+}
+
+// newWaiter returns a waiter whose login the caller must close.
+func newWaiter(ctx context.Context, c *cli.Env, t client.Transit) (*waiter, error) {
+	login, err := newKeeper(ctx, c, t.Client())
+	if err != nil {
+		return nil, err
+	}
+	return &waiter{c: c, transit: t, login: login}, nil
 }
 
 func (w *waiter) submit(ctx context.Context, ask Ask) error {
@@ -108,11 +131,19 @@ func isOpen(r wire.Approval) bool {
 // wait returns when all requests are approved, or when one is closed. It keeps reading the approved ones, which may be
 // denied or expire while another is pending.
 func (w *waiter) wait(ctx context.Context) error {
-	w.c.Note("waiting for approval")
+	sameToken := slices.ContainsFunc(w.requests, func(r wire.Approval) bool { return r.SameToken })
+	w.login.start(ctx, w.requests[0].ExpireTime, sameToken)
+
 	for pause, pending := 250*time.Millisecond, true; pending; pause = min(pause*3/2, maxPollPause) {
-		if err := sleep(ctx, pause); err != nil {
-			return err
+		lastPoll := false
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-w.login.expiring:
+			lastPoll = true
+		case <-time.After(pause):
 		}
+
 		pending = false
 		for i := range w.requests {
 			r := &w.requests[i]
@@ -120,6 +151,11 @@ func (w *waiter) wait(ctx context.Context) error {
 				return err
 			}
 			pending = pending || r.State == wire.ApprovalPending
+		}
+
+		if pending && lastPoll {
+			return cli.WithHints(errors.New("stopped waiting for approval because your token is about to expire"),
+				"to wait longer, give your role --token-type service and a --max-ttl that covers the wait")
 		}
 	}
 	return nil
