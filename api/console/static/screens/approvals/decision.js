@@ -8,7 +8,7 @@ import { Text, capital, count } from "../../parts/text.js";
 import { duration, relative } from "../../parts/time.js";
 import { useChange } from "../../parts/versions.js";
 import { refreshBadge } from "../badges.js";
-import { isOpen, wishOf } from "./words.js";
+import { isOpen, statusOf, wishOf } from "./words.js";
 
 const verbs = {
   approve: ["Approve", "Your approval was recorded."],
@@ -61,9 +61,10 @@ export function Decision({ approval, rule, at, session, reload }) {
   const isYou = (name, mount = rule?.auth_mount) => session.name === `${mount?.replaceAll("/", "-")}-${name}`;
   const waiting = pending &&
     rule?.approvers.filter((name) => name !== requester.name && !approvals.some((one) => one.name === name));
+  const ending = approval.completed ? { label: "Closed" } : { tone: "warn", label: capital(state) };
   const votes = [
     ...approvals.map((one) => ({ ...one, tone: "good", label: "Approved" })),
-    ...ended_by ? [{ ...ended_by, tone: "warn", label: capital(state) }] : [],
+    ...ended_by ? [{ ...ended_by, ...ending }] : [],
     ...(waiting || []).map((name) =>
       isYou(name) ? { name, tone: "accent", label: "Your turn" } : { name, label: "Waiting" }),
   ];
@@ -79,7 +80,7 @@ export function Decision({ approval, rule, at, session, reload }) {
       <div>
         <h2>
           ${pending ? `${count(required - approvals.length, approvals.length ? "more approval" : "approval")} needed`
-            : capital(state)}
+            : capital(statusOf(approval))}
         </h2>
         <p class="small muted">
           ${state === "voided" ? "The key's rule changed while this request was open."

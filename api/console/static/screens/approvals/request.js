@@ -17,23 +17,66 @@ import { RequestState, Requests, Rule, isOpen, requestsPath, wishOf } from "./wo
 
 const crumb = ["Approvals", href("approvals")];
 
-function Requester({ name, auth_mount, claims }) {
-  const entries = Object.entries(claims ?? {}).sort()
-    .filter(([claim, value]) => claim !== "role_name" || value !== claims.role);
-  const oneRun = entries.some(([claim]) => /^(run|pipeline|job|build)(_id)?$/.test(claim));
-  const facts = [["Name", name], ["Login method", `auth/${auth_mount}`], ...entries];
+const loginStatuses = {
+  pinned: "The key's rule pins the settings of this auth method and role.",
+  unchanged: "The login settings aren't pinned, but are the same as in this role's last approved request.",
+  unknown: "The login settings aren't pinned, so an administrator could have made this login.",
+};
+
+const sources = {
+  jwt: "Verified by the identity provider", oidc: "Verified by the identity provider",
+  kubernetes: "Verified by Kubernetes", cert: "From a client certificate",
+};
+
+function Requester({ requester, same_token, open }) {
+  const { name, auth_mount, auth_type, claims, verified_claims = [], login_status, login_fingerprint } = requester;
+  const isRole = ([claim, value]) => ["role", "role_name", "cert_name"].includes(claim) && value === claims.role_name;
+  const entries = Object.entries(claims ?? {}).sort().filter((entry) => !isRole(entry));
+  const oneRun = verified_claims.some((claim) => /^(run|pipeline|job|build)(_id)?$/.test(claim));
+  const facts = [
+    ["Name", name], ["Login method", `auth/${auth_mount}`], ["Role", claims?.role_name],
+    ...entries.map(([claim, value]) => [verified_claims.includes(claim) ? claim : `${claim} (not verified)`, value]),
+  ];
+  const tag = sources[auth_type]
+    ? html`<${Tag} tone=${login_status === "pinned" ? "good" : undefined}>${sources[auth_type]}<//>`
+    : html`<${Tag} tone="warn">Claims not verified<//>`;
+
   return html`
-    <${Section} title="Requested by" about=${html`<${Tag} tone="good">Verified at login<//>`}>
+    ${login_status === "changed" && html`
+      <${Notice} tone="bad">
+        <b>The requester's login settings have changed.</b> Someone edited its auth method or role, so find out why
+        ${" "}before you trust these details.
+      <//>`}
+    <${Section} title="Requested by" about=${tag}>
       <dl class="origin">
         ${facts.map(([label, value]) => html`
           <div><dt><${Text} value=${label} /></dt><dd><${Text} value=${value} /></dd></div>`)}
+        ${login_fingerprint && html`<div><dt>Login fingerprint</dt><dd>${login_fingerprint}</dd></div>`}
       </dl>
-      <p class="foot">
-        ${oneRun ? "Signet knows the job, but not the person who started it."
-          : html`<span class="warn">This login names no run, so an approval covers every login with these details.</span>`}
-      </p>
+      ${open && html`
+        <p class="foot">
+          ${loginStatuses[login_status]}${" "}
+          ${same_token ? "Only the token that asked can use the approval."
+            : oneRun ? "Any login from this run can use the approval."
+            : html`
+              <span class="warn">This login names no run, so an approval covers every login with these details.</span>`}
+          ${oneRun && " Signet knows the job, but not the person who started it."}
+        </p>`}
     <//>`;
 }
+
+const RequesterChange = ({ rule, requester_settings }) => html`
+  <${Notice} tone="warn">
+    <b>This changes who can ask and sign.</b>
+    ${!rule.requester_role ? " Any login will be able to ask for signatures."
+      : requester_settings ? " Check the settings below, because whoever controls that login can pose as the job."
+      : " Don't approve this request: the job's settings have changed since it was made, so Signet can't show them."}
+    ${!rule.same_token && " Another login with the job's details will be able to use its approval."}
+  <//>
+  ${requester_settings && html`
+    <${Section} title="Proposed requester settings">
+      <${Facts} rows=${Object.entries(requester_settings).sort()} />
+    <//>`}`;
 
 const RuleChange = ({ approval, current }) => html`
   ${approval.remove_rule && html`
@@ -47,6 +90,7 @@ const RuleChange = ({ approval, current }) => html`
     <//>`}
   ${approval.login_settings && html`
     <${Section} title="Proposed login settings"><${Facts} rows=${Object.entries(approval.login_settings).sort()} /><//>`}
+  ${approval.changes_requester && html`<${RequesterChange} ...${approval} />`}
   <div class="halves">
     ${approval.rule && html`<${Section} title="Proposed rule"><${Rule} rule=${approval.rule} /><//>`}
     ${current && html`<${Section} title="Current rule"><${Rule} rule=${current} /><//>`}
@@ -70,14 +114,19 @@ function Page({ approval, at, session, reload }) {
     .filter((one) => one.id !== approval.id).slice(0, 5);
   const expiry = isOpen(approval) ? ` Expires ${relative(approval.expire_time)}.` : "";
   return html`
-    <${Heading} title=${capital(wishOf(approval))} crumb=${crumb} tag=${html`<${RequestState} state=${state} />`}
+    <${Heading} title=${capital(wishOf(approval))} crumb=${crumb} tag=${html`<${RequestState} ...${approval} />`}
       about="Requested ${relative(approval.creation_time)}.${expiry}" />
     <div class="columns">
       <div class="column">
-        <${Requester} ...${approval.requester} />
+        <${Requester} ...${approval} open=${isOpen(approval)} />
         <${Section} title="Reason" about="Written by the requester, not verified">
           <p class="quote"><${Text} value=${approval.reason} /></p>
         <//>
+        ${approval.digests && / \[OpenPGP [^\]]+\]$/.test(approval.reason) && html`
+          <${Notice}>
+            According to its reason, this request is for an OpenPGP signature, whose digest differs from the file's.
+            ${" "}To compare the file, use <code>signet approval approve --file</code>.
+          <//>`}
         ${approval.digests ? html`<${Digests} digests=${approval.digests} />`
           : approval.signatures ? html`<${AnyInput} ...${approval} />`
           : html`<${RuleChange} approval=${approval} current=${rule} />`}

@@ -19,8 +19,10 @@ export function wishOf({ mount, key, digests, signatures, rule, remove_rule }) {
   return `sign ${digests ? count(digests.length, "digest") : count(signatures, "time")} with ${name}`;
 }
 
-const tones = { pending: "accent", approved: "good", applied: "good", denied: "warn" };
-export const RequestState = ({ state }) => html`<${Tag} tone=${tones[state]}>${capital(state)}<//>`;
+const tones = { pending: "accent", approved: "good", applied: "good", completed: "good", denied: "warn" };
+export const statusOf = ({ state, completed }) => completed ? "completed" : state;
+export const RequestState = (request) =>
+  html`<${Tag} tone=${tones[statusOf(request)]}>${capital(statusOf(request))}<//>`;
 
 export const Rule = ({ rule }) => html`
   <${Facts} rows=${[
@@ -28,7 +30,14 @@ export const Rule = ({ rule }) => html`
     ["Approvers", rule.approvers.map((name) => html`<p><${Text} value=${name} /></p>`)],
     ["Login role", `${rule.auth_mount}/${rule.role}`], ["Valid for", duration(rule.ttl)],
     ["Max signatures", number(rule.max_signatures)],
+    ["Requester role", rule.requester_role ? `${rule.requester_mount ?? "(disabled)"}/${rule.requester_role}`
+      : "Not pinned, so an administrator can ask in a job's name"],
+    ["Same token", rule.same_token ? "Required" : "Not required, so another login with a job's details can sign"],
   ]} />
+  ${rule.requester_changed && html`
+    <${Notice} tone="warn">
+      The requester's auth method or role has changed since this rule was written, so new logins can't ask.
+    <//>`}
   ${rule.login_changed && html`
     <${Notice} tone="warn">
       The auth method or role has changed since this rule was written, so new logins can't approve.

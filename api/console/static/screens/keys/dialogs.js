@@ -56,7 +56,10 @@ export function CompromiseKey({ info: key, mount, at, change }) {
 }
 
 export function RequireApproval({ info: key, mount, at, change }) {
-  const [form, setForm] = useState({ auth_mount: "oidc", role: "", approvers: "", required: "2" });
+  const [form, setForm] = useState({
+    auth_mount: "oidc", role: "", approvers: "", required: "2",
+    requester_mount: "", requester_role: "", same_token: "yes",
+  });
   const field = (name) => ({ required: true, value: form[name], onChange: (value) => setForm({ ...form, [name]: value }) });
   const approvers = form.approvers.split(/[\n,;]/).map((name) => name.trim()).filter(Boolean);
   const rule = { auth_mount: form.auth_mount.trim(), role: form.role.trim(), approvers, required: Number(form.required) };
@@ -64,6 +67,15 @@ export function RequireApproval({ info: key, mount, at, change }) {
     "--auth-mount", rule.auth_mount, "--role", rule.role, "--required", form.required,
     ...approvers.flatMap((name) => ["--approver", name]), ...mountFlag(mount),
   ];
+  for (const name of ["requester_mount", "requester_role"].filter((one) => form[one].trim())) {
+    rule[name] = form[name].trim();
+    flags.push("--" + name.replace("_", "-"), rule[name]);
+  }
+  if (form.same_token === "yes") {
+    rule.same_token = true;
+    flags.push("--same-token");
+  }
+
   return html`
     <${ActionDialog} title="Require approval for ${key.name}" confirm="Require approval"
       command=${command`signet approval rule write ${key.name} ${flags}`}
@@ -77,5 +89,11 @@ export function RequireApproval({ info: key, mount, at, change }) {
       <${Field} label="Approvers" mono rows="3" ...${field("approvers")}
         hint="One per line, exactly as in the role's user claim, such as an email address." />
       <${Field} label="Required approvals" type="number" min="1" ...${field("required")} />
+      <${Field} label="Requester mount" mono ...${field("requester_mount")} required=${false}
+        hint="The path of the jwt or oidc auth method at which the job logs in." />
+      <${Field} label="Requester role" mono ...${field("requester_role")} required=${false}
+        hint="Pins the job's login settings. Without it, an administrator can ask in the job's name." />
+      <${Field} label="Same token" options=${[["yes", "Required"], ["no", "Not required"]]} ...${field("same_token")}
+        hint="If required, only the token that asked can sign, so the job must log in only once." />
     <//>`;
 }
