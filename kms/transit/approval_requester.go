@@ -77,7 +77,8 @@ func isPinned(st *state.State, ask *approval.Ask) bool {
 // role's last approved request, because an administrator can't produce one of those alone.
 func loginStatus(st *state.State, r *approval.Request) string {
 	login := r.Requester.Pin()
-	if isPinned(st, &r.Ask) {
+	asApprover := login == *st.Approvals.Rule(r.Mount, r.Key).ApproverPin()
+	if asApprover || isPinned(st, &r.Ask) {
 		return wire.RequesterPinned
 	}
 	if login.Trust == "" {

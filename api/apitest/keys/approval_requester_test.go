@@ -96,7 +96,9 @@ func TestApprovalRulePinsTheRequester(t *testing.T) {
 	ci.WriteRole("twin", nil)
 	k.notAllowed(k.ask(ci.LoginWith("twin", "job", "1"), one))
 	k.notAllowed(k.ask(k.ann, one))
-	k.wantData(k.ask(k.ann, object{"remove_rule": true}), "requester.login_status", "unknown")
+	k.wantData(k.ask(k.ann, object{"remove_rule": true}), "requester.login_status", "pinned")
+	twin := ci.LoginWith("twin", "job", "1")
+	k.wantData(k.ask(twin, object{"remove_rule": true}), "requester.login_status", "unknown")
 
 	other.Configure()
 	posing := other.Login("job")
