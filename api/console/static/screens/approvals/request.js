@@ -24,7 +24,7 @@ const loginStatuses = {
 };
 
 const sources = {
-  jwt: "Verified by the identity provider", oidc: "Verified by the identity provider",
+  jwt: "Verified by provider", oidc: "Verified by provider",
   kubernetes: "Verified by Kubernetes", cert: "From a client certificate",
 };
 
