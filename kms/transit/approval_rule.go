@@ -111,7 +111,6 @@ func (s *Service) changeRule(
 		case old == nil:
 			warnOfNewRule(c, k)
 		}
-		warnOfSharedSubject(c, cmd.Rule)
 		return cmd, nil
 	})
 	if err != nil || req == nil {
@@ -121,6 +120,7 @@ func (s *Service) changeRule(
 	if err != nil {
 		return nil, err
 	}
+	warnOfSharedSubject(c, c.View.Approvals.Rule(k.Mount, k.Name))
 	return ApprovalRuleOf(c.View.State, k), nil
 }
 
@@ -174,7 +174,7 @@ func warnOfNewRule(c *node.Call, k *keystate.Key) {
 }
 
 // warnOfSharedSubject warns if Signet can't count each account once under the rule, which may be nil.
-func warnOfSharedSubject(c *node.Call, rule *approval.Rule) {
+func warnOfSharedSubject(c *node.Call, rule *approval.KeyRule) {
 	if rule == nil || rule.Required == 1 {
 		return
 	}
