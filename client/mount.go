@@ -85,6 +85,12 @@ func (m Mounts) Disable(ctx context.Context, path string) error {
 	return m.change(ctx, http.MethodDelete, path, "", nil, nil)
 }
 
+// ForceDisable is like Disable for an auth method, even if a key's approvers log in with it. Nobody can then approve
+// until [Transit.RecoverApprovalRule] replaces the key's rule.
+func (m Mounts) ForceDisable(ctx context.Context, path string) error {
+	return m.change(ctx, http.MethodDelete, path, "", url.Values{"force": {"true"}}, nil)
+}
+
 // DisableAfter is like Disable for a transit engine, with a custom grace period. A period shorter
 // than the default requires sudo, and 0 destroys the keys immediately and permanently.
 func (m Mounts) DisableAfter(ctx context.Context, path string, grace time.Duration) error {

@@ -101,6 +101,12 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		t.Errorf("the approver doesn't see the request: %s", screen)
 	}
 	signet("approval approve k "+id, "approve", as("ann"), 0)
+	signet("sign k role.hcl", "", as("job"), 0)
+	for _, command := range []string{"approval list k", "approval read k " + id} {
+		if screen := signet(command, "", typedIn, 0); !strings.Contains(screen, "completed") {
+			t.Errorf("%s doesn't show the used request as completed: %s", command, screen)
+		}
+	}
 
 	signet(login+" --claim org=1 --yes", "no", typedIn, 0)
 	signet(login+" --claim org=2 -o json", "no", typedIn, 0)

@@ -117,6 +117,8 @@ func TestDailyWorkByKeyboard(t *testing.T) {
 	p.Press("Enter")
 	p.Await("Your approval was recorded", "checked the run Approved", "Approvals Audit log")
 	wantStatus(t, sign(), http.StatusOK)
+	p.visit("#/approvals?key=release")
+	p.Await("acme/shop Completed")
 }
 
 func TestApprovalRequests(t *testing.T) {
@@ -141,6 +143,7 @@ func TestApprovalRequests(t *testing.T) {
 	must(t, os.WriteFile(app, []byte("app"), 0o600), os.WriteFile(lib, []byte("changed"), 0o600))
 	p.ChooseFiles("Choose files", app, lib)
 	p.Await(digestOf("app")+" Matches app.bin", digestOf("lib")+" No matching file", "No digest in this request matches lib.bin", "names no run")
+	p.Await("Claims not verified", "aren't pinned")
 	p.Click("Approve")
 	p.Click("Approve")
 	p.Await("1 more approval needed", "bob Waiting")
@@ -156,6 +159,11 @@ func TestApprovalRequests(t *testing.T) {
 	p.Await("This changes how approvers log in", "Proposed rule Required 1 of 1 approver Approvers eve", "Current rule Required 2 of 2")
 	p.Await("Proposed login settings", "user_claim")
 	p.check("approval-rule")
+	p.visit(ask("rule", object{
+		"auth_mount": "oidc", "role": "staff", "approvers": "ana,bob", "required": 2,
+		"requester_mount": "oidc", "requester_role": "other",
+	}))
+	p.Await("This changes who can ask and sign", "Proposed requester settings", "Requester role oidc/other")
 	p.visit("#/approvals")
 	p.Await("Open requests", "build Pending 1 of 2")
 	p.lacks("Denied")

@@ -47,7 +47,7 @@ func MountRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "DELETE", Path: "sys/auth/{name}", Operation: "sys/mounts/delete",
 			Vault: true, Body: rest.ControlBody,
 			Summary: "Disable an auth method, delete its roles and revoke its tokens. Needs sudo.",
-			Handler: rest.HandleQuery(disableMount)},
+			Handler: rest.HandleQuery(disableAuth)},
 		{Methods: "GET", Path: "sys/auth/{name}/tune", Operation: "sys/mounts", Vault: true,
 			Summary: "Read an auth method's settings.", Handler: rest.ReadNamed(k.Mounts.ReadTune)},
 		{Methods: "POST PUT", Path: "sys/auth/{name}/tune", Operation: "sys/mounts/write", Vault: true,

@@ -21,7 +21,7 @@ func ApprovalRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Remove a key's approval rule. Needs sudo and approval.",
 			Handler: rest.Remove(k.Transit.RemoveApprovalRule)},
 		{Methods: "POST PUT", Path: rule + "/recover", Operation: "transit/approval-rule/recover",
-			Summary: "Replace a key's approval rule without approval. Needs sudo. A weaker rule also needs a root " +
+			Summary: "Replace a key's approval rule without approval. Needs a root " +
 				"token that was just generated from the shares.",
 			Handler: rest.WriteNamed(k.Transit.RecoverApprovalRule)},
 		{Methods: "POST PUT", Path: requests, Operation: "transit/approvals/request",

@@ -179,6 +179,7 @@ var translations = []struct {
 	{stateerr.ErrRequestsFull, errs.BadRequest},
 	{stateerr.ErrRequestClosed, errs.BadTransition},
 	{stateerr.ErrApprovedTwice, errs.BadTransition},
+	{stateerr.ErrAccountApproved, errs.ApprovalNotAllowed},
 	{stateerr.ErrFullyApproved, errs.BadTransition},
 	{stateerr.ErrOwnRequest, errs.ApprovalNotAllowed},
 	{stateerr.ErrNotApprover, errs.ApprovalNotAllowed},

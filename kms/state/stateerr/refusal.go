@@ -136,6 +136,7 @@ const (
 	ErrRequestsFull     Refusal = "the key has 256 open requests, which is the limit; deny or cancel one first"
 	ErrRequestClosed    Refusal = "the request is no longer open; read it to see why"
 	ErrApprovedTwice    Refusal = "you have already approved this request"
+	ErrAccountApproved  Refusal = "your account at the identity provider (its sub claim) has already approved this request under another name; another person must approve"
 	ErrFullyApproved    Refusal = "the request already has all the approvals that it needs"
 	ErrOwnRequest       Refusal = "you can't approve your own request"
 	ErrNotApprover      Refusal = "your login's user claim isn't among the key's approvers; names must match exactly, including case"
