@@ -43,6 +43,7 @@ var table = []Op{
 	{Name: "transit/approvals/request", Kind: Change, Words: "request approval for {key}"},
 	{Name: "transit/approvals/list", Kind: Read, Words: "list the approval requests for {key}"},
 	{Name: "transit/approvals/read", Kind: Read, Words: "read an approval request for {key}"},
+	{Name: "transit/approvals/receipts", Kind: Read, Words: "fetch the receipts of a request for {key}"},
 	{Name: "transit/approvals/approve", Kind: Change, Words: "approve a request for {key}"},
 	{Name: "transit/approvals/deny", Kind: Change, Words: "deny a request for {key}"},
 	{Name: "transit/approvals/cancel", Kind: Change, Words: "cancel a request for {key}"},

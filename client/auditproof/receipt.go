@@ -45,7 +45,7 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := strings.Count(text, "c2sp.org/tlog-proof@"); n > 1 {
+	if n := strings.Count(text, receiptHeader); n > 1 {
 		return nil, fmt.Errorf("the file has %d receipts, and none was checked; save each in a file of its own", n)
 	}
 	extra, err := torchwood.ProofExtraData([]byte(text))

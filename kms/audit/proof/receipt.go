@@ -52,21 +52,32 @@ func (s *Service) Receipt(ctx context.Context, c *node.Call, req wire.AuditRecei
 		}
 		a.Note("of_node", req.Node)
 		a.Note("of_seq", strconv.FormatUint(req.Seq, 10))
-		answer, why := s.askReceipt.Ask(ctx, req.Node, req.Seq)
-		switch out.Receipt = answer.Receipt; {
-		case why != "":
-			return errs.Errorf(errs.Busy, "node %s has the record, and did not answer: %s", req.Node, why)
-		case answer.Absent != "":
-			return errs.Errorf(errs.NotFound, "seq %d of node %s %s", req.Seq, req.Node, answer.Absent)
-		case answer.Later != "":
-			return errs.Errorf(errs.Busy, "seq %d of node %s %s", req.Seq, req.Node, answer.Later)
-		case answer.Contradicted != "":
-			return errs.Errorf(errs.AuditContradicted, "seq %d of node %s %s; run 'signet audit verify'", req.Seq, req.Node, answer.Contradicted)
+		answer, err := s.fetchReceipt(ctx, req)
+		if err != nil {
+			return err
 		}
+		out.Receipt = answer.Receipt
 		c.Warn(cosign.Warnings(req.Node, answer.Witnesses)...)
 		return nil
 	})
 	return out, err
+}
+
+// fetchReceipt asks the node that wrote a record for its receipt.
+func (s *Service) fetchReceipt(ctx context.Context, at wire.AuditReceiptRequest) (_ receiptAnswer, err error) {
+	answer, why := s.askReceipt.Ask(ctx, at.Node, at.Seq)
+	record := fmt.Sprintf("seq %d of node %s", at.Seq, at.Node)
+	switch {
+	case why != "":
+		err = errs.Errorf(errs.Busy, "node %s has the record, and did not answer: %s", at.Node, why)
+	case answer.Absent != "":
+		err = errs.Errorf(errs.NotFound, "%s %s", record, answer.Absent)
+	case answer.Later != "":
+		err = errs.Errorf(errs.Busy, "%s %s", record, answer.Later)
+	case answer.Contradicted != "":
+		err = errs.Errorf(errs.AuditContradicted, "%s %s; run 'signet audit verify'", record, answer.Contradicted)
+	}
+	return answer, err
 }
 
 // ownReceipt is one node's side of Receipt.

@@ -3,6 +3,8 @@ package proof
 import (
 	"sync"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/audit/checkpoint"
 	"github.com/signet-kms/signet/kms/audit/cosign"
@@ -19,6 +21,9 @@ type Service struct {
 	askVerdicts    *node.Question[wire.AuditVerifyRequest, []wire.AuditVerdict]
 	askConsistency *node.Question[wire.AuditConsistencyRequest, wire.AuditConsistency]
 	askReceipt     *node.Question[uint64, receiptAnswer]
+	askSignatures  *node.Question[signatureQuery, signatureRecords]
+
+	fetches *semaphore.Weighted // of size maxFetches
 
 	mu            sync.Mutex
 	verifications map[string]*verification // id → this node's part
@@ -31,5 +36,7 @@ func New(n *node.Node, checkpoints *checkpoint.Service, cosigner *cosign.Service
 	s.askVerdicts = node.NewQuestion(n, "audit-verify", s.ownVerdicts)
 	s.askConsistency = node.NewQuestion(n, "audit-consistency", s.ownConsistency)
 	s.askReceipt = node.NewQuestion(n, "audit-receipt", s.ownReceipt)
+	s.askSignatures = node.NewQuestion(n, "approval-signatures", s.ownSignatures)
+	s.fetches = semaphore.NewWeighted(maxFetches)
 	return s
 }

@@ -1,0 +1,89 @@
+package approvalcmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newReceiptsCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "receipts KEY ID",
+		Short: "fetch the receipts of a request's signatures",
+		Args:  cli.ExactArgs("KEY", "ID"),
+		Long: `Prints a receipt for each digest that was signed under a request, as one file.
+Publish it with your release. Anyone who has the trust file can then check who
+approved the release, with "signet audit check-receipt".
+
+If a signature may be missing, for example because a node is down, the command
+writes the receipts that it found, explains why on stderr, and exits with 5.
+
+Requires read on MOUNT/keys/KEY/approvals/ID/receipts, and also sudo unless you
+are the requester. It doesn't require access to the audit log.`,
+		Example: "  signet approval receipts release 5f0c2a9be1d47c38 --out receipts.txt",
+	}
+	out := cli.AddNonEmptyFlag(cmd, "out", "write the receipts to this `file` instead of stdout")
+
+	return onTarget(c, cmd, func(ctx context.Context, t target) error {
+		result, err := t.ApprovalReceipts(ctx, t.key, t.id)
+		if cli.CodeOf(err) == wire.UnsupportedPath {
+			return cli.WithHints(err, "upgrade the node, or ask an auditor to run: signet audit prove")
+		}
+		if err != nil {
+			return err
+		}
+
+		if len(result.Receipts) != 0 {
+			if err := writeReceipts(c, *out, result); err != nil {
+				return err
+			}
+		}
+		return reportMissingReceipts(c, result)
+	})
+}
+
+func writeReceipts(c *cli.Env, path string, result wire.ApprovalReceipts) error {
+	var lines []string
+	for _, receipt := range result.Receipts {
+		for line := range strings.SplitSeq(receipt.Receipt, "\n") {
+			lines = append(lines, c.Verbatim(line))
+		}
+	}
+	write := func(w io.Writer) error {
+		_, err := io.WriteString(w, strings.Join(lines, "\n"))
+		return err
+	}
+
+	if path == "" || path == "-" {
+		return c.Print(result, write)
+	}
+	_, err := cli.SaveFile(path, write)
+	return err
+}
+
+func reportMissingReceipts(c *cli.Env, result wire.ApprovalReceipts) error {
+	if result.Incomplete {
+		for _, digest := range result.Missing {
+			c.Note("INCOMPLETE: there is no receipt for " + cli.Printable(digest))
+		}
+		for _, problem := range result.Problems {
+			c.Note("INCOMPLETE: " + cli.Printable(problem))
+		}
+		return cli.ErrIncomplete
+	}
+
+	if len(result.Receipts) == 0 {
+		return cli.WithHints(errors.New("nothing has been signed under this request"),
+			"fetch the receipts after signing")
+	}
+	for _, digest := range result.Missing {
+		c.Note("warning: " + cli.Printable(digest) + " hasn't been signed under this request")
+	}
+	return nil
+}
