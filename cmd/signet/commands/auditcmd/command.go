@@ -39,6 +39,9 @@ type run struct {
 	filter client.AuditFilter
 
 	hashesMiss bool // the hashes of --value-file do not find all its records
+
+	// signatures is nil unless the command may be looking for a signature in --value-file.
+	signatures *valueSignatures
 }
 
 // action is like cli.Env.Action, but also offers CSV, connects, and resolves the filter flags.
@@ -78,6 +81,9 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 		}
 		r.sys = cl.Sys()
 		if err = flags.hashValue(cmd.Context(), r); err == nil {
+			if r.cannotReadSignature() {
+				r.Note("warning: " + r.signatures.unreadable + "; it matches only records of the whole file")
+			}
 			err = do(cmd.Context(), r)
 		}
 		return withHint(err)

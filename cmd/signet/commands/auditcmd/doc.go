@@ -6,5 +6,5 @@
 // Text from records cannot control a terminal or become a spreadsheet formula.
 //
 // Start reading at search.go and verify.go. filter.go has the shared flags, and coverage.go and package
-// verdict decide the exit codes.
+// verdict decide the exit codes. check-receipt starts in receipt.go, and reads signatures with package signedfile.
 package auditcmd

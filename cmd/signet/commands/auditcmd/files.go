@@ -46,6 +46,14 @@ func (f proofFile) unwrap(text []byte) []byte {
 	if outer[f.member].Kind() == '"' {
 		return []byte(outer.text(f.member))
 	}
+
+	var receipts []wire.ApprovalReceipt
+	if f == receiptFile() && json.Unmarshal(outer["receipts"], &receipts) == nil {
+		text = nil
+		for _, receipt := range receipts {
+			text = fmt.Appendln(text, receipt.Receipt)
+		}
+	}
 	return text
 }
 

@@ -30,7 +30,8 @@ record, but no other.
 With --request-id, the command selects the record that has the request's
 outcome. With --jti, it selects the record of the token's issuance. With
 --signature-file, it selects the newest record that made that signature. It
-reports its choice on stderr.
+reports its choice on stderr. The signature can be the output of "signet sign",
+an OpenPGP signature, or a cosign bundle.
 
 Requires update and sudo on sys/audit-log/receipt. Finding the record also
 requires read and sudo on sys/audit/search, and --signature-file requires update

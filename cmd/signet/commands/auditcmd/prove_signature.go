@@ -31,8 +31,15 @@ func (r *run) chooseSignature(ctx context.Context) (took choice, err error) {
 	if err != nil || matches > 0 {
 		return took, err
 	}
-	return took, r.noRecord(s, errors.New("no record shows that this key made the signature"),
-		"check --key and --mount, and pass the signature instead of the file that was signed")
+
+	switch {
+	case r.cannotReadSignature():
+		return took, cli.WithHints(errors.New(r.signatures.unreadable), searchByKeyAdvice, checksumAdvice)
+	case !r.signatures.found():
+		return took, r.noRecord(s, errors.New("the file has no signature in a format that this command can read"),
+			"pass the output of signet sign, an OpenPGP signature, or a cosign bundle, not the file that was signed")
+	}
+	return took, r.noRecord(s, errors.New("no record shows that this key made the signature"), "check --key and --mount")
 }
 
 // noRecord returns the error for a search that found nothing to prove.

@@ -3,7 +3,10 @@ package auditcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -21,66 +24,183 @@ type checkedReceipt struct {
 	*auditproof.Receipt
 	Approval    *approvedSignature `json:"approval,omitzero"`
 	FileMatches bool               `json:"file_matches,omitzero"`
+	Subjects    []string           `json:"subjects,omitempty"` // the digests in a signed statement
+
+	// Receipts replaces the fields above, except Valid, if there are several receipts and no file selects one of them.
+	Receipts []checkedReceipt `json:"receipts,omitempty"`
+
+	fields fields // the parsed record
+	covers string // the part of the files that matches the digest, in words
+}
+
+// rejection is the reason for a negative result, as opposed to a failure to carry out the check.
+type rejection struct{ reason string }
+
+func (r rejection) Error() string { return r.reason }
+
+func reject(format string, args ...any) error { return rejection{fmt.Sprintf(format, args...)} }
+
+// receiptCheck is one run of signet audit check-receipt.
+type receiptCheck struct {
+	trustFile string
+	files     fileCheck
+	required  requirements
 }
 
 func newCheckReceiptCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check-receipt FILE --trust FILE", Short: "check a receipt offline, and show its record", Args: cli.ExactArgs("FILE"),
-		Long: `Checks a receipt from "signet audit prove" without contacting a server. The
-record must be in a log whose key is in the trust file, and the witnesses that
-the trust file requires must have cosigned that log. Exits with 4 if the receipt
-is invalid.
+		Long: `Checks the output of "signet audit prove" or "signet approval receipts" without
+contacting a server. Each record must be in a log whose key is in the trust
+file, and the witnesses that the trust file requires must have cosigned that
+log. Exits with 4 if a receipt is invalid or doesn't meet a requirement.
 
-For a key with an approval rule, the receipt also shows the digest that was
-signed, the requester, and the approvers. With --file, the receipt is valid only
-if it proves an approved signature of that file, as "signet sign" makes it.`,
-		Example: "  signet audit check-receipt receipt.txt --trust trust.txt",
+For a key with an approval rule, a receipt also shows the digest that was
+signed, the requester, the approvers, and what they approved.
+
+With --file, one of the receipts must prove an approved signature of that file,
+and meet the requirements. The file may be an OpenPGP cleartext signature, such
+as InRelease. For a detached OpenPGP signature or a cosign bundle, add
+--signature-file. Without a file, every receipt must meet the requirements.`,
+		Example: `  signet audit check-receipt receipt.txt --trust trust.txt
+  signet audit check-receipt receipts.txt --trust trust.txt --file InRelease \
+    --require-key release.asc --require-approver ana@example.com`,
 	}
-	trustName := cli.AddNonEmptyFlag(cmd, "trust",
+	var check receiptCheck
+	addSingleFlag(cmd, &check.trustFile, "trust",
 		"trust `file` with the logs' public keys, from signet audit trust (required)")
-	cli.Single(cmd, "trust")
-	file := cli.AddNonEmptyFlag(cmd, "file", "check that the receipt is for a signature of this `file` (- for stdin)")
-	cli.Single(cmd, "file")
+	addSingleFlag(cmd, &check.files.file, "file", "check that the receipt is for a signature of this `file` (- for stdin)")
+	addSingleFlag(cmd, &check.files.signatureFile, "signature-file",
+		"`file` with the OpenPGP signature or cosign bundle that the receipt must be for (- for stdin)")
+	check.required.addFlags(cmd)
+
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		switch {
-		case *trustName == "":
-			return cli.UsageError("--trust is missing: anybody can sign a receipt with a key of their own", "the cluster's keys come from: signet audit trust > FILE")
-		case *trustName == "-" && args[0] == "-":
-			return cli.Usage(cmd, "only one of the two files can come from stdin")
-		case *file == "-" && (*trustName == "-" || args[0] == "-"):
-			return cli.Usage(cmd, "--file can't read stdin, because another file already does")
+		if err := check.checkUsage(cmd, args[0]); err != nil {
+			return err
 		}
-		trust, err := readParsed(c, trustFile(), *trustName, auditproof.ParseTrust)
+
+		result, err := check.run(ctx, c, args[0])
+		if rejected, ok := errors.AsType[rejection](err); ok {
+			table := cli.Columns(cli.Row{"valid", false}, cli.Row{"reason", rejected.reason})
+			return c.PrintVerdict(checkedReceipt{Reason: rejected.reason}, false, table)
+		}
 		if err != nil {
 			return err
 		}
-		text, err := receiptFile().read(c, args[0])
-		if err != nil {
-			return err
-		}
-		invalid := func(why string) error {
-			return c.PrintVerdict(checkedReceipt{Reason: why}, false, cli.Columns(cli.Row{"valid", false}, cli.Row{"reason", why}))
-		}
-		receipt, err := trust.OpenReceipt(text)
-		if err != nil {
-			return invalid(verdict.Explain(err))
-		}
+		return c.Print(result, result.writeTable)
+	})
+}
+
+func (k *receiptCheck) checkUsage(cmd *cobra.Command, receiptName string) error {
+	if k.trustFile == "" {
+		return cli.UsageError("--trust is missing: anybody can sign a receipt with a key of their own",
+			"the cluster's keys come from: signet audit trust > FILE")
+	}
+
+	inputs := []string{receiptName, k.trustFile, k.files.file, k.files.signatureFile, k.required.key}
+	fromStdin := slices.DeleteFunc(inputs, func(name string) bool { return name != "-" })
+	if len(fromStdin) > 1 {
+		return cli.Usage(cmd, "only one of the two files can come from stdin")
+	}
+	return nil
+}
+
+func (k *receiptCheck) run(ctx context.Context, c *cli.Env, receiptName string) (checkedReceipt, error) {
+	if err := k.required.resolve(c); err != nil {
+		return checkedReceipt{}, err
+	}
+	receipts, err := k.open(c, receiptName)
+	if err != nil {
+		return checkedReceipt{}, err
+	}
+	if !k.files.given() {
+		return k.requireAll(receipts)
+	}
+
+	receipts, err = k.files.filter(ctx, c, receipts)
+	if err != nil {
+		return checkedReceipt{}, err
+	}
+	return k.requireOne(receipts)
+}
+
+// open returns the receipts in a file, or a rejection unless all of them are authentic.
+func (k *receiptCheck) open(c *cli.Env, name string) ([]checkedReceipt, error) {
+	trust, err := readParsed(c, trustFile(), k.trustFile, auditproof.ParseTrust)
+	if err != nil {
+		return nil, err
+	}
+	text, err := receiptFile().read(c, name)
+	if err != nil {
+		return nil, err
+	}
+	receipts, err := trust.OpenReceipts(text)
+	if err != nil {
+		return nil, rejection{verdict.Explain(err)}
+	}
+
+	var all []checkedReceipt
+	for _, receipt := range receipts {
 		record, err := fieldsOf(wire.AuditRecord{Line: receipt.Record})
 		if err != nil {
-			return fmt.Errorf("the receipt holds, but its record cannot be read: %w", err)
+			return nil, fmt.Errorf("the receipt is authentic, but its record can't be read: %w", err)
 		}
-		checked := checkedReceipt{Valid: true, Receipt: receipt, Approval: record.approvedSignature()}
-		rows := append(describeReceipt(receipt, record), checked.Approval.rows()...)
-		if *file != "" {
-			if why, err := checked.Approval.mismatch(ctx, c, *file); err != nil {
+		all = append(all, checkedReceipt{Valid: true, Receipt: receipt, Approval: record.approvedSignature(), fields: record})
+	}
+	return all, nil
+}
+
+func (k *receiptCheck) requireAll(receipts []checkedReceipt) (checkedReceipt, error) {
+	if len(receipts) == 1 {
+		return k.requireOne(receipts)
+	}
+
+	for i, receipt := range receipts {
+		if err := k.required.check(receipt); err != nil {
+			return checkedReceipt{}, reject("receipt %d of %d: %v", i+1, len(receipts), err)
+		}
+	}
+	return checkedReceipt{Valid: true, Receipts: receipts}, nil
+}
+
+// requireOne returns the first receipt that meets all requirements by itself. There must be at least one receipt.
+func (k *receiptCheck) requireOne(receipts []checkedReceipt) (checkedReceipt, error) {
+	for _, receipt := range receipts {
+		if k.required.check(receipt) == nil {
+			return receipt, nil
+		}
+	}
+	return checkedReceipt{}, k.required.check(receipts[0])
+}
+
+// writeTable prints a valid result, with an empty line between receipts.
+func (r checkedReceipt) writeTable(w io.Writer) error {
+	if len(r.Receipts) == 0 {
+		return cli.Columns(r.rows()...)(w)
+	}
+
+	for i, receipt := range r.Receipts {
+		if i > 0 {
+			if _, err := fmt.Fprintln(w); err != nil {
 				return err
-			} else if why != "" {
-				return invalid(why)
 			}
-			checked.FileMatches, rows = true, append(rows, cli.Row{"file", cli.InputName(*file) + " matches the digest"})
 		}
-		return c.Print(checked, cli.Columns(rows...))
-	})
+		if err := receipt.writeTable(w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r checkedReceipt) rows() []cli.Row {
+	rows := append(describeReceipt(r.Receipt, r.fields), r.Approval.rows()...)
+	if r.FileMatches {
+		rows = append(rows, cli.Row{"file", r.covers + " matches the digest"})
+	}
+	for _, subject := range r.Subjects {
+		rows = append(rows, cli.Row{"subject", subject})
+	}
+	return rows
 }
 
 // describeReceipt returns what a valid receipt says about its record f, in words.

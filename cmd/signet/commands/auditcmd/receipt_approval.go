@@ -1,10 +1,11 @@
 package auditcmd
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -12,6 +13,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
+
+// scopeUnknown is the scope of a record from release 0.6.0, which didn't say what was approved.
+const scopeUnknown = "unknown"
 
 // approvedSignature is what the record of a signature says about its approval.
 type approvedSignature struct {
@@ -24,6 +28,16 @@ type approvedSignature struct {
 	Approvers      []string          `json:"approvers"`
 	ApproverMount  string            `json:"approver_mount"`
 	Login          string            `json:"login_fingerprint"`
+
+	Scope           string `json:"scope"`
+	Signatures      int    `json:"signatures,omitzero"` // how many were approved, if the scope is any input
+	RequesterLogin  string `json:"requester_fingerprint,omitempty"`
+	RequesterPinned bool   `json:"requester_pinned,omitzero"`
+}
+
+// isSignature reports whether the record is of a successful signature with a transit key.
+func (f fields) isSignature() bool {
+	return f.text("operation") == "transit/sign" && f.text("outcome") == "ok"
 }
 
 // approvedSignature returns nil unless the record is of a successful signature under an approval. Other records, such
@@ -31,7 +45,7 @@ type approvedSignature struct {
 func (f fields) approvedSignature() *approvedSignature {
 	var more fields
 	_ = json.Unmarshal(f["fields"], &more) // most records have none
-	if f.text("operation") != "transit/sign" || f.text("outcome") != "ok" || more[wire.AuditApprovalDigest] == nil {
+	if !f.isSignature() || more[wire.AuditApprovalDigest] == nil {
 		return nil
 	}
 	claims := map[string]string{}
@@ -40,6 +54,7 @@ func (f fields) approvedSignature() *approvedSignature {
 			claims[claim] = more.text(name)
 		}
 	}
+	signatures, _ := strconv.Atoi(more.text(wire.AuditApprovalSignatures)) // only one scope has a number
 	return &approvedSignature{
 		ID:             more.text(wire.AuditApprovalID),
 		Digest:         more.text(wire.AuditApprovalDigest),
@@ -50,6 +65,11 @@ func (f fields) approvedSignature() *approvedSignature {
 		Approvers:      strings.Split(more.text(wire.AuditApprovalApprovers), ", "),
 		ApproverMount:  more.text(wire.AuditApprovalApproverAuth),
 		Login:          more.text(wire.AuditApprovalLogin),
+
+		Scope:           cmp.Or(more.text(wire.AuditApprovalScope), scopeUnknown),
+		Signatures:      signatures,
+		RequesterLogin:  more.text(wire.AuditApprovalRequesterLogin),
+		RequesterPinned: more.text(wire.AuditApprovalRequesterPinned) == "true",
 	}
 }
 
@@ -66,19 +86,26 @@ func (s *approvedSignature) rows() (rows []cli.Row) {
 	add("approval", fmt.Sprintf("%s, for %q", s.ID, s.Reason))
 	add("approvers", strings.Join(s.Approvers, ", ")+" (auth/"+s.ApproverMount+")")
 	add("login fingerprint", s.Login)
+
+	switch {
+	case s.RequesterPinned:
+		add("job fingerprint", s.RequesterLogin+" (pinned by the rule)")
+	case s.RequesterLogin != "":
+		add("job fingerprint", s.RequesterLogin+" (not pinned by the rule)")
+	}
+	add("scope", s.describeScope())
 	return rows
 }
 
-// mismatch explains why s, which may be nil, isn't a signature of the file. It returns "" if it is one.
-func (s *approvedSignature) mismatch(ctx context.Context, c *cli.Env, file string) (string, error) {
-	if s == nil {
-		return "the receipt is authentic, but its record isn't of an approved signature, so it names no file", nil
+// describeScope says what the approvers agreed to.
+func (s *approvedSignature) describeScope() string {
+	switch {
+	case s.Scope == wire.ApprovalScopeDigest:
+		return "this digest, which the approved request listed"
+	case s.Scope != wire.ApprovalScopeAnyInput:
+		return "unknown, because the record doesn't say whether the approvers saw this digest"
+	case s.Signatures == 1:
+		return "1 signature of any input, so the approvers didn't see this digest"
 	}
-	algorithm, _, _ := strings.Cut(s.Digest, ":")
-	digest, err := c.FileDigest(ctx, file, algorithm)
-	if err != nil || digest == s.Digest {
-		return "", err
-	}
-	return fmt.Sprintf("the receipt is for %s, but %s has the digest %s; either it is a different file, or a tool such as "+
-		"jarsigner signed a digest of its own", s.Digest, cli.InputName(file), digest), nil
+	return fmt.Sprintf("%d signatures of any input, so the approvers didn't see this digest", s.Signatures)
 }

@@ -43,8 +43,14 @@ and exits with 5. Requires read and sudo on sys/audit/search.`,
 		switch {
 		case err != nil:
 			return err
+		case s.found == 0 && r.cannotReadSignature():
+			s.Incomplete = true
+			s.Caveats = append(s.Caveats, "no record has the whole file, but "+searchByKeyAdvice)
 		case s.found == 0:
 			r.noteNoMatch()
+			if r.signatures != nil && !r.signatures.found() {
+				r.Note("the search compared the whole file, so it would miss a signature that a tool embedded in it")
+			}
 		case s.Next != "":
 			r.Note(fmt.Sprintf("stopped at the limit of %d; --limit 0 shows all records", s.found))
 		}

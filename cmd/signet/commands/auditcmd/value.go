@@ -10,8 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/cmd/signet/commands/pgpcmd"
-	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/signedfile"
 )
 
 const maxTokenFile = 1 << 20
@@ -52,7 +51,7 @@ func (f *filterFlags) hashValue(ctx context.Context, r *run) error {
 	if f.valueFile == "" {
 		return nil
 	}
-	value, err := r.ReadInput(f.valueFile, cli.MaxInput)
+	value, err := signedfile.Read(r.Env, f.valueFile)
 	if err != nil {
 		return err
 	}
@@ -62,22 +61,29 @@ func (f *filterFlags) hashValue(ctx context.Context, r *run) error {
 	}
 	out, err := r.sys.AuditHashes(ctx, req)
 	r.filter.Hashes, r.hashesMiss = out.Hashes, out.Incomplete
-	if signature := signatureIn(value); err == nil && signature != nil && f.claim == "" {
-		req.Input = wire.BytesOf(signature)
-		out, err = r.sys.AuditHashes(ctx, req)
-		if r.filter.Hashes = append(r.filter.Hashes, out.Hashes...); len(r.filter.Hashes) > maxValues {
-			r.filter.Hashes, r.hashesMiss = r.filter.Hashes[:maxValues], true
-			r.Note("warning: too many mounts have had this key to search them all for the signature; add --operation")
-		}
+	if err != nil || f.claim != "" {
+		return err
 	}
-	return err
+
+	signatures := signaturesIn(f.valueFile, value)
+	if strings.HasPrefix("transit/sign", strings.TrimSuffix(r.filter.Operation, "*")) {
+		r.signatures = &signatures
+	}
+	for _, signature := range signatures.extracted {
+		req.Input = wire.BytesOf(signature)
+		out, err := r.sys.AuditHashes(ctx, req)
+		if err != nil {
+			return err
+		}
+		r.filter.Hashes = append(r.filter.Hashes, out.Hashes...)
+	}
+
+	if len(r.filter.Hashes) > maxValues {
+		r.filter.Hashes, r.hashesMiss = r.filter.Hashes[:maxValues], true
+		r.Note("warning: there are too many signatures and mounts to search for them all; add --operation")
+	}
+	return nil
 }
 
-// signatureIn returns the signature in a file that has it in OpenPGP's or cosign's format, or nil.
-func signatureIn(file []byte) []byte {
-	if raw := pgpcmd.RawSignature(file); raw != nil {
-		return raw
-	}
-	text, _ := savedtext.Decode(file)
-	return transitcmd.Base64Signature(string(text))
-}
+// cannotReadSignature reports whether --value-file is in a format whose signature a search can't find.
+func (r *run) cannotReadSignature() bool { return r.signatures != nil && r.signatures.unreadable != "" }

@@ -56,9 +56,9 @@ func encodeSignature(out wire.SignData, encoding string) (result, error) {
 	}}, err
 }
 
-// isSignature reports whether raw has the shape of a signature. This keeps a file that was named by mistake, such as
+// IsSignature reports whether raw has the shape of a signature. This keeps a file that was named by mistake, such as
 // a private key, from being sent to the server.
-func isSignature(raw []byte) bool {
+func IsSignature(raw []byte) bool {
 	var ecdsa []*big.Int
 	if rest, err := asn1.Unmarshal(raw, &ecdsa); err == nil && len(rest) == 0 {
 		return len(ecdsa) == 2
@@ -81,7 +81,7 @@ func Base64Signature(text string) []byte {
 	}
 	text = strings.Trim(strings.Join(strings.Fields(savedtext.Plain(text)), ""), `"'=`)
 	raw, err := base64.RawStdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(text))
-	if isHex := strings.Trim(text, "0123456789abcdefABCDEF") == ""; err != nil || isHex || !isSignature(raw) {
+	if isHex := strings.Trim(text, "0123456789abcdefABCDEF") == ""; err != nil || isHex || !IsSignature(raw) {
 		return nil
 	}
 	return raw

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/signedfile"
 )
 
 // A proof is the signature or HMAC to verify: the value of --NAME, or the content of --NAME-file.
@@ -64,7 +65,7 @@ func (p *proof) readFile(c *cli.Env) error {
 	if p.file == "" {
 		return nil
 	}
-	raw, err := c.ReadInput(p.file, cli.MaxInput)
+	raw, err := signedfile.Read(c, p.file)
 	if err != nil {
 		return err
 	}
@@ -73,17 +74,17 @@ func (p *proof) readFile(c *cli.Env) error {
 		return err
 	}
 	hint := "it begins with vault:v"
-	switch {
+	switch format := signedfile.Identify(raw); {
 	case !p.mayBePlain:
-	case !utf8.Valid(raw) && isSignature(raw):
+	case format.Name != "":
+		return cli.UsageError(format.CannotRead(p.file), "verify it with "+format.Verifier)
+	case !utf8.Valid(raw) && IsSignature(raw):
 		p.plain = raw
 		return nil
-	case strings.Contains(*p.value, "BEGIN PGP"):
-		hint = "verify an OpenPGP signature with gpg or sqv, and the certificate from: signet pgp export"
 	default:
 		hint = "the file must contain one complete signature: with the prefix vault:v, in base64, or in binary (DER), but not in hex"
 	}
-	return cli.UsageError("there is no "+p.name+" in "+cli.Printable(cli.InputName(p.file)), hint)
+	return cli.UsageError("there is no "+p.name+" in "+cli.Printable(cli.InputName(p.file))+" that this command can read", hint)
 }
 
 func (p *proof) set(text string) (err error) {

@@ -1,0 +1,116 @@
+package auditcmd
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// requirements are the values of the --require flags of check-receipt.
+type requirements struct {
+	key            string
+	approvers      []string
+	listedDigest   bool
+	login          string
+	requesterLogin string
+
+	keys keySet // what key refers to
+}
+
+func (q *requirements) addFlags(cmd *cobra.Command) {
+	addSingleFlag(cmd, &q.key, "require-key",
+		"require a signature by this `key`: a kid, or a file with a public key or a certificate")
+	cmd.Flags().StringArrayVar(&q.approvers, "require-approver", nil,
+		"require the approval of the person with this exact `name`; repeat it to require several people")
+	cmd.Flags().BoolVar(&q.listedDigest, "require-listed-digest", false,
+		"require that the approvers approved this digest, not just a number of signatures")
+	addSingleFlag(cmd, &q.login, "require-login-fingerprint",
+		"require this `fingerprint` of the approvers' login settings")
+	addSingleFlag(cmd, &q.requesterLogin, "require-requester-fingerprint",
+		"require this `fingerprint` of the requester's login settings")
+}
+
+// addSingleFlag adds a flag that rejects an empty or a second value, either of which would skip a check.
+func addSingleFlag(cmd *cobra.Command, to *string, name, help string) {
+	cmd.Flags().Var(cli.NonEmptyFlag{To: to}, name, help)
+	cli.Single(cmd, name)
+}
+
+// resolve validates the flags, and reads the key's file.
+func (q *requirements) resolve(c *cli.Env) (err error) {
+	var names []string
+	for _, list := range q.approvers {
+		for name := range strings.SplitSeq(list, ",") { // an approver's name can't contain a comma
+			names = append(names, strings.TrimSpace(name))
+		}
+	}
+	if slices.Contains(names, "") {
+		return cli.UsageError("--require-approver has an empty name", "check for a shell variable that isn't set")
+	}
+	q.approvers = names
+
+	if q.key != "" {
+		q.keys, err = readKeySet(c, q.key)
+	}
+	return err
+}
+
+// check returns a rejection for the first requirement that the receipt doesn't meet.
+func (q *requirements) check(r checkedReceipt) error {
+	return cmp.Or(q.checkKey(r.fields), q.checkApproval(r.Approval))
+}
+
+func (q *requirements) checkKey(record fields) error {
+	if q.key == "" {
+		return nil
+	}
+
+	// Only a transit key's kid is always its thumbprint. Whoever imports an issuer's key can choose that key's kid.
+	kid := record.text("kid")
+	if !record.isSignature() || kid == "" {
+		return reject("the receipt is authentic, but its record isn't of a signature by one version of a transit key")
+	}
+
+	revoked, listed := q.keys[kid]
+	switch {
+	case !listed:
+		return reject("the signature is from the key with the kid %s, which isn't the required key", kid)
+	case revoked:
+		return reject("the signature is from the key with the kid %s, whose OpenPGP certificate is revoked", kid)
+	}
+	return nil
+}
+
+func (q *requirements) checkApproval(s *approvedSignature) error {
+	needsApproval := len(q.approvers) != 0 || q.listedDigest || q.login != "" || q.requesterLogin != ""
+	if !needsApproval {
+		return nil
+	}
+	if s == nil {
+		return reject("the receipt is authentic, but its record isn't of an approved signature")
+	}
+
+	for _, name := range q.approvers {
+		if !slices.Contains(s.Approvers, name) {
+			return reject("%s didn't approve the signature; its approvers are %s",
+				name, strings.Join(s.Approvers, ", "))
+		}
+	}
+
+	switch {
+	case q.listedDigest && s.Scope != wire.ApprovalScopeDigest:
+		return reject("a listed digest is required, but the approval's scope is %s", s.describeScope())
+	case q.login != "" && strings.TrimSpace(q.login) != s.Login:
+		return reject("the approvers' login fingerprint is %s, which isn't the required one", s.Login)
+	case q.requesterLogin != "" && s.RequesterLogin == "":
+		return reject("the receipt doesn't record the requester's login fingerprint")
+	case q.requesterLogin != "" && strings.TrimSpace(q.requesterLogin) != s.RequesterLogin:
+		return reject("the requester's login fingerprint is %s, which isn't the required one", s.RequesterLogin)
+	}
+	return nil
+}
