@@ -4,6 +4,7 @@ import { logKey, openNote, sha256, strictBase64, witnessKey } from "./note.js";
 import { plainText } from "./saved.js";
 
 const receiptForm = /^c2sp\.org\/tlog-proof@v1\nextra (\S+)\nindex (0|[1-9]\d{0,14})\n((?:\S{44}\n){0,64})\n([^]+)$/;
+const maxReceipts = 1000;
 const statementHeader = "signet audit tree statement v1\n";
 
 /** Returns the root to which an inclusion proof leads (RFC 6962, section 2.1.1), or nothing if its length is wrong. */
@@ -63,4 +64,11 @@ export async function openReceipt(saved, trust) {
   const readBack = tree.read_back?.some(({ from, to }) => from <= seq && seq <= to);
   const hashed = seq <= tree.adopted ? "adopted" : readBack ? "read_back" : "when_written";
   return { record, seq, tree, cosigned: checkpoint.cosigned, hashed };
+}
+
+/** Like openReceipt, for a file with one or more receipts. Throws unless all of them are valid. */
+export async function openReceipts(saved, trust) {
+  const parts = plainText(saved).split(/\n(?=c2sp\.org\/tlog-proof@)/);
+  if (parts.length > maxReceipts) throw new Error(`there are more than ${maxReceipts} receipts`);
+  return Promise.all(parts.map((part) => openReceipt(part, trust)));
 }

@@ -1,15 +1,18 @@
-// Checks a receipt against a trust file, without a server.
+// Checks a receipt against a trust file and a signed file, without a server.
 import { parse, stringify } from "../jose/json.js";
-import { Field, Notice, Section, Tag } from "../parts/controls.js";
+import { Button, Field, Notice, Section, Tag } from "../parts/controls.js";
 import { Heading } from "../parts/frame.js";
 import { html, useState } from "../parts/html.js";
 import { FileButton } from "../parts/layout.js";
 import { takeOver } from "../parts/storage.js";
 import { Text, capital, count, number } from "../parts/text.js";
 import { Time } from "../parts/time.js";
-import { openReceipt } from "../proof/receipt.js";
+import { Mismatch } from "../proof/openpgp.js";
+import { openReceipts } from "../proof/receipt.js";
 import { decodeFile } from "../proof/saved.js";
+import { findCovering } from "../proof/signed.js";
 import { parseTrust } from "../proof/trust.js";
+import { Approval } from "./receipt-approval.js";
 import { useResult } from "./tokens/result.js";
 import { Banner } from "./tokens/verdict.js";
 
@@ -20,15 +23,25 @@ const caveats = {
   read_back: "The node hashed the record from disk after a restart, so a change while it was stopped wouldn't show.",
 };
 
-async function examine(receipt, trustFile) {
+async function compare(receipts, file, signature) {
+  try {
+    const { receipt, what, subjects } = await findCovering(receipts, file, signature);
+    return { proven: [receipt], covers: what, subjects };
+  } catch (error) {
+    return { failure: error instanceof Mismatch && "The receipt doesn't cover this file", reason: error.message };
+  }
+}
+
+async function examine(receipt, trustFile, file, signature) {
   let trust;
   try {
     if (!crypto.subtle) throw new Error("your browser checks signatures only over HTTPS or on localhost");
     trust = await parseTrust(trustFile);
-    return { proven: await openReceipt(receipt, trust) };
+    const proven = await openReceipts(receipt, trust);
+    return file || signature ? compare(proven, file, signature) : { proven };
   } catch ({ name, message }) {
     if (name === "NotSupportedError") return { reason: "your browser doesn't support Ed25519" };
-    return { invalid: !!trust, reason: message };
+    return { failure: trust && "The receipt is not valid", reason: message };
   }
 }
 
@@ -46,17 +59,39 @@ function Input({ label, hint, value, onChange }) {
     </div>`;
 }
 
-function Result({ proven, invalid, reason }) {
+const FileInput = ({ label, hint, file, onChange }) => html`
+  <div class="stack">
+    <div class="row">
+      <${FileButton} label="Choose ${label}" onChange=${([chosen]) => onChange(chosen)} />
+      ${file && html`
+        <span><${Text} value=${file.name} /></span>
+        <${Button} kind="link" onClick=${() => onChange()}>Remove ${label}<//>`}
+    </div>
+    <p class="muted">${hint}</p>
+  </div>`;
+
+function Result({ proven, covers, failure, reason }) {
   if (!proven) {
     return html`
-      <${Banner} tone=${invalid ? "bad" : "unknown"} title=${invalid ? "The receipt is not valid" : "Not checked"}>
+      <${Banner} tone=${failure ? "bad" : "unknown"} title=${failure || "Not checked"}>
         <p><${Text} value="${capital(reason)}." /></p>
       <//>`;
   }
-  const { seq, tree, hashed } = proven;
+
+  const caveat = proven.map(({ hashed }) => caveats[hashed]).find(Boolean);
+  const tone = caveat ? "warn" : "good";
+  if (proven.length > 1) {
+    return html`
+      <${Banner} tone=${tone} title="All ${number(proven.length)} receipts are valid">
+        <p>Choose a signed file to see its receipt and who approved it. ${caveat}</p>
+      <//>`;
+  }
+
+  const [{ seq, tree }] = proven;
   return html`
-    <${Banner} tone=${caveats[hashed] ? "warn" : "good"} title="The receipt is valid">
-      <p>Record ${number(seq)} is in the audit log of node <${Text} value=${tree.node_id} />. ${caveats[hashed]}</p>
+    <${Banner} tone=${tone} title="The receipt is valid">
+      <p>Record ${number(seq)} is in the audit log of node <${Text} value=${tree.node_id} />. ${caveat}</p>
+      ${covers && html`<p>It covers <${Text} value=${covers} />.</p>`}
     <//>`;
 }
 
@@ -80,8 +115,11 @@ const Proven = ({ record, tree, cosigned }) => html`
 export function ReceiptCheck() {
   const [receipt, setReceipt] = useState(() => takeOver("receipt"));
   const [trust, setTrust] = useState("");
+  const [file, setFile] = useState();
+  const [signature, setSignature] = useState();
+  const inputs = [receipt, trust, file, signature];
   const complete = receipt.trim() && trust.trim();
-  const checked = useResult(() => complete && examine(receipt, trust), [receipt, trust]);
+  const checked = useResult(() => complete && examine(...inputs), inputs);
   const result = complete && checked || { reason: complete ? "the check is running" : "add a receipt and a trust file" };
   return html`
     <${Heading} title="Check a receipt" crumb=${["Audit log", "./#/audit"]}
@@ -90,11 +128,21 @@ export function ReceiptCheck() {
     <div role="status"><${Result} ...${result} /></div>
     <div class="halves">
       <${Input} label="Receipt" value=${receipt} onChange=${setReceipt}
-        hint="To get a receipt, open a record in the audit log." />
+        hint="A receipt comes with a release, or from a record in the audit log." />
       <${Input} label="Trust file" value=${trust} onChange=${setTrust}
         hint="The logs' public keys. Use a copy that the receipt's sender couldn't change." />
     </div>
-    ${result.proven && html`<${Proven} ...${result.proven} />`}
+    <${Section} title="Signed file" about="Optional, for keys that require approval">
+      <div class="halves">
+        <${FileInput} label="signed file" file=${file} onChange=${setFile}
+          hint="The file that was published, such as an archive, a checksum file, or InRelease." />
+        <${FileInput} label="signature" file=${signature} onChange=${setSignature}
+          hint="Only needed for a detached OpenPGP signature or a cosign bundle." />
+      </div>
+    <//>
+    ${result.proven?.length === 1 && html`
+      <${Approval} receipt=${result.proven[0]} subjects=${result.subjects} />
+      <${Proven} ...${result.proven[0]} />`}
     <p class="foot">
       This page's code comes from a Signet node. If you don't trust that node, run${" "}
       <code>signet audit check-receipt FILE --trust trust.txt</code> instead.
