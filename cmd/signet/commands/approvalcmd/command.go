@@ -14,7 +14,7 @@ import (
 func NewCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("approval", "require, request, and give approval to sign with a key",
 		newListCommand(c), newReadCommand(c), newRequestCommand(c),
-		newApproveCommand(c), newDenyCommand(c), newCancelCommand(c), newRuleCommand(c))
+		newApproveCommand(c), newDenyCommand(c), newCancelCommand(c), newReceiptsCommand(c), newRuleCommand(c))
 }
 
 // A target is what a command's arguments name.

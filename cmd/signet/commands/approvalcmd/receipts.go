@@ -63,8 +63,7 @@ func writeReceipts(c *cli.Env, path string, result wire.ApprovalReceipts) error 
 	if path == "" || path == "-" {
 		return c.Print(result, write)
 	}
-	_, err := cli.SaveFile(path, write)
-	return err
+	return c.WriteOutput(cli.Output{Path: path, Public: true, Replace: true}, write)
 }
 
 func reportMissingReceipts(c *cli.Env, result wire.ApprovalReceipts) error {
