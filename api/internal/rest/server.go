@@ -115,6 +115,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.Config.Console.ServeHTTP(w, r)
 		return
 	}
+	h[wire.HeaderRequestID] = []string{rq.Origin.RequestID} // many responses have no place for it in their body
 	err := cmp.Or(unlocated, s.normalize(rq))
 	if limited := s.limitSource(rq); limited != nil {
 		err = limited // takes precedence over the errors above

@@ -69,7 +69,7 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 	}
 	next := view{hasRule: data.ApprovalRule != nil}
 	var signing, certified *version
-	for _, signer := range transit.Signers(data) {
+	for _, signer := range allSigners(transit, data) {
 		number := signer.Version()
 		entry := data.Keys[strconv.Itoa(number)]
 		objects, err := objectsOf(k.Name, signer.Public(), entry.CertificateChain)
@@ -98,6 +98,19 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 	next.signing = signing
 	k.view.Store(&next)
 	return nil
+}
+
+// allSigners is like Transit.Signers, but includes compromised versions. Without them, the agent would offer an older
+// version in place of a compromised one, and a tool wouldn't get the server's explanation.
+func allSigners(transit client.Transit, data wire.KeyData) []*client.Signer {
+	withoutStates := wire.KeyVersions{}
+	for number, entry := range data.Keys {
+		entry.State = ""
+		withoutStates[number] = entry
+	}
+
+	data.Keys = withoutStates
+	return transit.Signers(data)
 }
 
 // PinForApproval makes each key that has an approval rule keep offering its current version, because an approval

@@ -31,7 +31,11 @@ func (n *Node) Confirm(c *Call) error {
 		return c.unknownIfSpent(err)
 	}
 	// Check the caller first: an unauthorized one must not learn the state of a key.
-	if err := n.stillAllowed(v, c); err != nil {
+	err = n.stillAllowed(v, c)
+	if errors.Is(err, errs.InvalidToken) {
+		return c.unknownIfSpent(err) // clients log in again and retry after this error
+	}
+	if err != nil {
 		return err
 	}
 	return errs.First(c.stillUsable(v), c.stillMounted(v), c.stillApproved(v))

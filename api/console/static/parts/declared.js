@@ -14,6 +14,7 @@ export const key = {
   "min_encryption_version": {"type":"number","later":true,"hint":"The oldest version that can encrypt or sign, or 0 for no minimum."},
   "deletion_allowed": {"type":"check","later":true,"hint":"Allow the key to be deleted."},
   "rotation_lead_time": {"type":"duration","later":true,"hint":"How long a new version stays pending before it signs or encrypts. It can be up to 90 days, and 0 activates a new version immediately."},
+  "latest_is_signing": {"type":"check","later":true,"hint":"Report the signing version as `latest_version` to Vault's clients, such as cosign and Dex. They need this if the key has a rotation lead time. It affects only reads without query parameters."},
 };
 
 export const issuer = {
