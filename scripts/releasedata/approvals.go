@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -12,6 +13,7 @@ import (
 
 // approvals stores an approval rule, an approved request that is partly used, and a pending request.
 func (d *server) approvals() (err error) {
+	level12, err := d.hasLevel(12)
 	type object = map[string]any
 	const key = "transit/keys/approved"
 	root, a := d.m.RootToken, &approvals{}
@@ -41,10 +43,21 @@ func (d *server) approvals() (err error) {
 		"claim_mappings": object{"ref": "ref"}, "token_policies": "staff", "token_ttl": "24h",
 	})
 	post(root, key, object{"type": "ed25519"})
-	post(root, key+"/approval-rule", object{
-		"auth_mount": "people", "role": "staff", "approvers": "ann,bob", "required": 1, "ttl": "24h",
-	})
-	a.Job, a.Approver = login("job"), login("ann")
+	rule := object{"auth_mount": "people", "role": "staff", "approvers": "ann,bob", "required": 1, "ttl": "24h"}
+	if level12 {
+		maps.Copy(rule, object{"same_token": true, "requester_mount": "people", "requester_role": "staff"})
+	}
+	post(root, key+"/approval-rule", rule)
+
+	a.Approver = login("ann")
+	a.Job = login("job")
+
+	if level12 { // from this level on, signing a listed digest completes its request
+		completed := ask("digests", fmt.Sprintf("%x", sha256.Sum256([]byte("completed"))))
+		post(a.Approver, key+"/approvals/"+completed+"/approve", object{})
+		post(a.Job, "transit/sign/approved", object{"input": b64("completed")})
+	}
+
 	a.Approved, a.Pending = ask("signatures", 2), ask("digests", fmt.Sprintf("%x", sha256.Sum256([]byte("listed"))))
 	post(a.Approver, key+"/approvals/"+a.Approved+"/approve", object{"comment": "checked"})
 	post(a.Job, "transit/sign/approved", object{"input": b64("first")})

@@ -12,14 +12,7 @@ import (
 // The scenario cannot end the renewals of an earlier release's tokens, because it runs only one release.
 // The golden files of kms/state have those commands.
 func (d *server) level11() error {
-	var health struct {
-		Level int `json:"feature_level"`
-	}
-	_, body, err := d.api.Do(context.Background(), http.MethodGet, "sys/health", nil)
-	if err == nil {
-		err = json.Unmarshal(body, &health)
-	}
-	if err != nil || health.Level < 11 {
+	if supported, err := d.hasLevel(11); !supported {
 		return err
 	}
 	type object = map[string]any
@@ -53,4 +46,18 @@ func (d *server) level11() error {
 		return err
 	}
 	return d.repairAudit()
+}
+
+// hasLevel reports whether the server's release supports a feature level.
+func (d *server) hasLevel(level int) (bool, error) {
+	_, body, err := d.api.Do(context.Background(), http.MethodGet, "sys/health", nil)
+	if err != nil {
+		return false, err
+	}
+
+	var health struct {
+		Level int `json:"feature_level"`
+	}
+	err = json.Unmarshal(body, &health)
+	return err == nil && health.Level >= level, err
 }
