@@ -13,18 +13,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// request makes a request to Signet, and once more if the login's token has ended early. The SDK logs in for that.
-func request[T any](send func() (T, error)) (T, error) {
-	out, err := send()
-	if errors.Is(err, client.ErrInvalidToken) {
-		return send()
-	}
-	return out, err
-}
-
 // readKey returns a key with its newest versions.
 func readKey(ctx context.Context, transit client.Transit, key keyName, versions int) (*wire.KeyData, error) {
-	data, err := request(func() (wire.KeyData, error) { return transit.ReadKeyNewest(ctx, key.name, versions) })
+	data, err := transit.ReadKeyNewest(ctx, key.name, versions)
 	if isMissingKey(err) {
 		err = fmt.Errorf("there is no key %s: %w", key, err)
 	}

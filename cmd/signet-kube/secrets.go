@@ -251,9 +251,7 @@ const probeText = "signet-kube"
 // encrypt returns only a ciphertext that it could decrypt again. kube-apiserver first decrypts after its
 // next start, which is too late to learn that a policy forbids it.
 func encrypt(ctx context.Context, signet *client.Client, id keyID, plaintext []byte) (string, error) {
-	out, err := request(func() (wire.EncryptData, error) {
-		return signet.Transit(id.key.mount).Encrypt(ctx, id.key.name, wire.EncryptRequest{Plaintext: wire.BytesOf(plaintext), KeyVersion: wire.IntOf(id.version)})
-	})
+	out, err := signet.Transit(id.key.mount).Encrypt(ctx, id.key.name, wire.EncryptRequest{Plaintext: wire.BytesOf(plaintext), KeyVersion: wire.IntOf(id.version)})
 	if err != nil {
 		return "", explain(err)
 	}
@@ -265,8 +263,6 @@ func encrypt(ctx context.Context, signet *client.Client, id keyID, plaintext []b
 }
 
 func decrypt(ctx context.Context, signet *client.Client, key keyName, ciphertext string) ([]byte, error) {
-	plaintext, err := request(func() ([]byte, error) {
-		return signet.Transit(key.mount).Decrypt(ctx, key.name, wire.DecryptRequest{Ciphertext: ciphertext})
-	})
+	plaintext, err := signet.Transit(key.mount).Decrypt(ctx, key.name, wire.DecryptRequest{Ciphertext: ciphertext})
 	return plaintext, explain(err)
 }
