@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -17,6 +18,10 @@ func TestFailureAfterASingleUseIsAnUnknownOutcome(t *testing.T) {
 	for name, fail := range map[string]func(n *kmstest.Node){
 		"the audit log fails": func(n *kmstest.Node) { n.Succeeds(n.Core.Audit.Close()) },
 		"the node is sealed":  func(n *kmstest.Node) { n.Core.Replica.Sealing.Store(true) },
+		"the caller's token is revoked": func(n *kmstest.Node) {
+			c := n.RootCall("auth/token/revoke-self")
+			n.Succeeds(n.Auth.RevokeToken(n.T.Context(), c, auth.TokenRef{Self: true}, false))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := kmstest.NewNode(t)
