@@ -12,6 +12,7 @@ import (
 
 func TestWaitForApprovalKeepsItsLogin(t *testing.T) {
 	t.Parallel()
+	apitest.Needs(t, "ssh-keygen")
 	type object = map[string]any
 
 	n := apitest.New(t)
@@ -39,6 +40,17 @@ func TestWaitForApprovalKeepsItsLogin(t *testing.T) {
 	logsIn := ask("logs-in", false, object{"token_ttl": "20s", "token_type": "batch"})
 	h.await(logsIn, "can log in again")
 
+	// This agent can't log in when its token expires, but has a new JWT by the time its tool signs.
+	h.run("cp logs-in later")
+	n.Must("transit/keys/later", object{"type": "ed25519"})
+	n.Must("transit/keys/later/approval-rule", people.Rule(object{"required": 1}))
+	h.run("signet key read later --ssh > later.pub")
+	h.write("build.sh", `mv later saved; sleep 25; mv saved later
+ssh-keygen -Y sign -n file -f later.pub build.sh`)
+	build := h.with("SIGNET_TOKEN=", "SIGNET_AUTH_MOUNT=people", "SIGNET_ROLE=logs-in", "SIGNET_JWT_FILE=later").
+		start(waiting, "signet agent --key later --ask why -- bash -e build.sh")
+	ann.run("signet approval approve later " + build.requestID())
+
 	// This command gives up after 30 seconds, when the others have outlived their first TTL.
 	stops := ask("stops", true, object{"token_ttl": "40s", "token_type": "batch"})
 	if stops.Wait() == nil {
@@ -51,5 +63,8 @@ func TestWaitForApprovalKeepsItsLogin(t *testing.T) {
 		ann.run("signet approval approve " + key + " " + sign.requestID())
 		h.await(sign, "vault:v1:")
 		apitest.NoError(t, sign.Wait())
+	}
+	if err := build.Wait(); err != nil {
+		t.Errorf("the agent didn't log in again: %v\n%s", err, build.log.String())
 	}
 }

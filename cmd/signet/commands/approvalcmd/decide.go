@@ -23,7 +23,7 @@ func onDecision(
 		if err != nil {
 			return err
 		}
-		return c.Print(request, cli.Columns(requestRows(request)...))
+		return c.Print(request, cli.Columns(requestRows(request, nil)...))
 	})
 }
 

@@ -137,6 +137,9 @@ func (k *keeper) run(ctx context.Context, mayReplace bool) {
 		case mayReplace && k.replace(ctx):
 		default:
 			close(k.expiring)
+			if mayReplace && sleep(ctx, time.Until(k.expires)) == nil {
+				k.c.ReleaseToken(k.client) // a later login may succeed
+			}
 			return
 		}
 	}

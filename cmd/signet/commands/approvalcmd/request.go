@@ -45,7 +45,7 @@ func onRequest(
 			w.cancel(ctx, err)
 			return err
 		}
-		return c.Print(w.requests[0], cli.Columns(requestRows(w.requests[0])...))
+		return c.Print(w.requests[0], cli.Columns(requestRows(w.requests[0], nil)...))
 	})
 }
 

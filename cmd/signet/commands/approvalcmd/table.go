@@ -59,7 +59,8 @@ func decision(d wire.ApprovalDecision) string {
 	return text
 }
 
-func requestRows(r wire.Approval) (rows []cli.Row) {
+// requestRows describes a request. current is the rule that the request would replace, or nil.
+func requestRows(r wire.Approval, current *wire.ApprovalRule) (rows []cli.Row) {
 	add := func(label, text string) { rows = append(rows, cli.Row{cli.Literal(label), text}) }
 	add("id", r.ID)
 	add("mount", r.Mount)
@@ -67,7 +68,7 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 	rows = append(rows, cli.Row{"state", state(r)})
 	add("created", cli.Cell(r.CreationTime))
 	add("expires", cli.Cell(r.ExpireTime))
-	rows = append(rows, requesterRows(r)...)
+	rows = append(rows, requesterRows(r.Requester)...)
 	add("stated reason", quote(r.Reason))
 	add("asks for", scope(r))
 	for _, digest := range r.Digests {
@@ -83,7 +84,6 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 	if r.ChangesLogin {
 		add("WARNING", "this changes how approvers log in; whoever controls the new login can approve anything")
 	}
-	rows = append(rows, requesterChangeRows(r)...)
 	if r.RemoveRule {
 		add("WARNING", "without the rule, the key signs without anyone's approval")
 	}
@@ -98,17 +98,19 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 		}
 		rows = append(rows, cli.Row{label, verbatim(decision(*r.EndedBy))})
 	}
-	return rows
+
+	// Scripts can rely on new rows coming last.
+	return slices.Concat(rows, RuleRows("current ", current), requesterTrustRows(r), requesterChangeRows(r))
 }
 
 // reviewRows is like requestRows, but also shows the rule that the request would replace, if the caller may read it.
 func (t target) reviewRows(ctx context.Context, r wire.Approval) []cli.Row {
 	if r.Rule != nil && isOpen(r) {
 		if current, err := t.ReadApprovalRule(ctx, t.key); err == nil {
-			return append(requestRows(r), RuleRows("current ", &current)...)
+			return requestRows(r, &current)
 		}
 	}
-	return requestRows(r)
+	return requestRows(r, nil)
 }
 
 // RuleRows describes a rule, which may be nil. Each label starts with prefix.

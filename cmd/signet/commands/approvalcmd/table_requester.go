@@ -9,8 +9,20 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// requesterRows says who is asking, and how far approvers can rely on that.
-func requesterRows(r wire.Approval) (rows []cli.Row) {
+// requesterRows says who is asking.
+func requesterRows(who wire.ApprovalRequester) []cli.Row {
+	rows := []cli.Row{
+		{cli.Literal("requester"), who.Name},
+		{cli.Literal("logged in at"), "auth/" + who.AuthMount},
+	}
+	for _, name := range slices.Sorted(maps.Keys(who.Claims)) {
+		rows = append(rows, cli.Row{cli.Literal("claim " + name), who.Claims[name]})
+	}
+	return rows
+}
+
+// requesterTrustRows says how far approvers can rely on the requester's identity.
+func requesterTrustRows(r wire.Approval) (rows []cli.Row) {
 	add := func(label, text string) {
 		if text != "" {
 			rows = append(rows, cli.Row{cli.Literal(label), text})
@@ -18,12 +30,6 @@ func requesterRows(r wire.Approval) (rows []cli.Row) {
 	}
 
 	who := r.Requester
-	add("requester", who.Name)
-	add("logged in at", "auth/"+who.AuthMount)
-	for _, name := range slices.Sorted(maps.Keys(who.Claims)) {
-		rows = append(rows, cli.Row{cli.Literal("claim " + name), who.Claims[name]})
-	}
-
 	add("verified claims", verifiedClaims(who))
 	add("login settings", loginStatus(who))
 	add("fingerprint", who.LoginFingerprint)

@@ -200,7 +200,7 @@ func (r checkedReceipt) rows() []cli.Row {
 	for _, subject := range r.Subjects {
 		rows = append(rows, cli.Row{"subject", subject})
 	}
-	return rows
+	return append(rows, r.Approval.scopeRows()...)
 }
 
 // describeReceipt returns what a valid receipt says about its record f, in words.

@@ -86,6 +86,15 @@ func (s *approvedSignature) rows() (rows []cli.Row) {
 	add("approval", fmt.Sprintf("%s, for %q", s.ID, s.Reason))
 	add("approvers", strings.Join(s.Approvers, ", ")+" (auth/"+s.ApproverMount+")")
 	add("login fingerprint", s.Login)
+	return rows
+}
+
+// scopeRows says what the approval was limited to.
+func (s *approvedSignature) scopeRows() (rows []cli.Row) {
+	if s == nil {
+		return nil
+	}
+	add := func(label, text string) { rows = append(rows, cli.Row{cli.Literal(label), text}) }
 
 	switch {
 	case s.RequesterPinned:

@@ -92,7 +92,7 @@ func (q *requirements) checkApproval(s *approvedSignature) error {
 		return nil
 	}
 	if s == nil {
-		return reject("the receipt is authentic, but its record isn't of an approved signature")
+		return reject("the receipt is authentic, but its record isn't of an approved signature of a file")
 	}
 
 	for _, name := range q.approvers {
