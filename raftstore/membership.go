@@ -52,6 +52,10 @@ func (s *Store) SetMemberList(r *MemberList) error {
 	if err != nil {
 		return err
 	}
+
+	s.settingMembers.Lock()
+	defer s.settingMembers.Unlock()
+
 	if old, _ := s.port.credentials(); old != nil {
 		if r.Epoch < old.Epoch || r.Epoch == old.Epoch && r.Version < old.Version {
 			return nil

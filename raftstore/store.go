@@ -61,6 +61,8 @@ type Store struct {
 	proposals sync.WaitGroup // counts pending operations; none is added after Close begins
 
 	bootstrap sync.Mutex // serializes Bootstrap and Join
+
+	settingMembers sync.Mutex // held while SetMemberList compares and replaces the member list
 }
 
 // node is a running raft instance.

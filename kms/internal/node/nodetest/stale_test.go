@@ -76,7 +76,9 @@ func TestNoOpRevocationNeedsConfirmedLeadership(t *testing.T) {
 	if members == nil {
 		t.Fatal("no member list")
 	}
-	if err := n.Core.Store.SetMemberList(members.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: peer.Addr().String(), Suffrage: raftstore.Voter})); err != nil {
+	members = members.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: peer.Addr().String(), Suffrage: raftstore.Voter})
+	members.Version += 100 // the node may still be updating its own entry, which must not replace this list
+	if err := n.Core.Store.SetMemberList(members); err != nil {
 		t.Fatal(err)
 	}
 	if err := revoke(n.RootCall("auth/token/revoke")); !errs.IsStale(err) {
