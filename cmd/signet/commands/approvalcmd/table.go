@@ -100,7 +100,11 @@ func requestRows(r wire.Approval, current *wire.ApprovalRule) (rows []cli.Row) {
 	}
 
 	// Scripts can rely on new rows coming last.
-	return slices.Concat(rows, RuleRows("current ", current), requesterTrustRows(r), requesterChangeRows(r))
+	rows = slices.Concat(rows, RuleRows("current ", current), requesterTrustRows(r), requesterChangeRows(r))
+	if r.Completed {
+		add("completed", "yes")
+	}
+	return rows
 }
 
 // reviewRows is like requestRows, but also shows the rule that the request would replace, if the caller may read it.
