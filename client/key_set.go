@@ -106,14 +106,14 @@ func (s *KeySet) Algorithm() string { return string(s.alg) }
 
 // Sign calls sign with the version that signs now, and returns its result. sign builds one token, with key.KeyID() as
 // its kid, and returns or wraps the error of key. If that version has just lost the right to sign, Sign refreshes the
-// key set and calls sign once more with the version's successor.
+// key set and calls sign once more with the version's successor. key.Sign uses ctx, so don't keep key.
 func (s *KeySet) Sign(ctx context.Context, sign func(key *Signer) ([]byte, error)) ([]byte, error) {
 	key, err := s.Current(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	token, err := sign(key)
+	token, err := sign(key.withContext(ctx))
 	if !hasCode(err, wire.VersionState, wire.VersionTooOld, wire.VersionTooNew, wire.KeyDeleted, wire.KeyNotFound) {
 		return token, err
 	}
@@ -122,7 +122,7 @@ func (s *KeySet) Sign(ctx context.Context, sign func(key *Signer) ([]byte, error
 	if successor == nil {
 		return nil, err // the server's error says why the version can't sign
 	}
-	return sign(successor)
+	return sign(successor.withContext(ctx))
 }
 
 // Current returns the version that signs now. Call it for each token, and prefer [KeySet.Sign] where you can. If no

@@ -129,6 +129,22 @@ func TestKeySetReplacesACompromisedVersion(t *testing.T) {
 	}
 }
 
+func TestKeySetPassesItsContextToACryptoSigner(t *testing.T) {
+	t.Parallel()
+	keys := newKeySet(t, signettest.Start(t).Client.Transit(""), wire.KeyEd25519, "EdDSA")
+
+	reported := false
+	ctx := client.OnRequestID(t.Context(), func(string) { reported = true })
+	_, err := keys.Sign(ctx, func(key *client.Signer) ([]byte, error) {
+		return key.Sign(nil, []byte("e30.e30"), crypto.Hash(0))
+	})
+	check(t, err)
+
+	if !reported {
+		t.Error("the signature didn't use the context")
+	}
+}
+
 func TestKeySetDropsADeletedKey(t *testing.T) {
 	t.Parallel()
 	transit := signettest.Start(t).Client.Transit("")

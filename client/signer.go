@@ -46,6 +46,9 @@ type Signer struct {
 	public  crypto.PublicKey
 	timeout time.Duration
 
+	// ctx, if it is set, is the context of Sign. KeySet.Sign sets it for libraries that know only crypto.Signer.
+	ctx context.Context
+
 	// needsApproval allows a retry after an unknown outcome, because an approval counts each digest only once.
 	needsApproval bool
 }
@@ -169,9 +172,21 @@ func (s *Signer) Version() int { return s.version }
 // Sign returns [ErrSignerOptions] for options the server would reject, such as SHA-1. Other errors
 // come from [Transit.Sign].
 func (s *Signer) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
+	ctx := s.ctx
+	if ctx == nil {
+		ctx = context.Background()
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	return s.SignContext(ctx, digest, opts)
+}
+
+// withContext returns a copy of s whose Sign method uses ctx.
+func (s *Signer) withContext(ctx context.Context) *Signer {
+	bound := *s
+	bound.ctx = ctx
+	return &bound
 }
 
 // SignContext is like [Signer.Sign] with a context.

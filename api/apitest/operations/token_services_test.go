@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
@@ -80,6 +81,7 @@ print(jwt.encode({}, open("old.pem").read(), "RS256", {"kid": "2024-01"}))'`)
 	sh.run("signet key state tokens 2 active; signet key state tokens 1 retired")
 	issueAndVerify("imported imported rotated")
 
+	time.Sleep(time.Second) // a key set refreshes early at most once a second
 	sh.run("signet key rotate tokens; signet key state tokens 2 compromised --reason leaked")
 	issueAndVerify("imported imported rejected rotated")
 
@@ -87,6 +89,13 @@ print(jwt.encode({}, open("old.pem").read(), "RS256", {"kid": "2024-01"}))'`)
 		echo 'path "transit/*" { capabilities = ["read", "update"] }' | signet policy write token-service -
 		signet key config tokens --min-decryption-version 3
 		node key_set_check.js | python3 key_set_check.py`)
+
+	sh.run("signet key config tokens --deletion-allowed; signet key delete tokens")
+	for name, url := range urls {
+		apitest.Eventually(t, name+" stops publishing the deleted key", func() bool {
+			return !strings.Contains(sh.run(`curl -sS "$1/token" "$1/jwks.json"`, url), `"kid"`)
+		})
+	}
 }
 
 // goTokenServices builds the Go programs, and checks that the page quotes them. It returns their commands by name.

@@ -44,7 +44,10 @@ export async function keySet(
   let expires = 0;
 
   async function refresh(): Promise<void> {
-    const key = ok(await signet.GET("/v1/{mount}/keys/{name}", { params: { path, query: { limit: 100 } } })).data;
+    const result = await signet.GET("/v1/{mount}/keys/{name}", { params: { path, query: { limit: 100 } } });
+    if (result.response.status === 404) expires = 0; // The key was deleted, so stop publishing it.
+
+    const key = ok(result).data;
     assert(key.type.startsWith(keyType), `the key ${name} has the type ${key.type}, so it can't sign with ${alg}`);
 
     published = [];

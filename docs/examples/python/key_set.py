@@ -10,7 +10,7 @@ from typing import Any
 import jwt
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
-from hvac.exceptions import InvalidRequest
+from hvac.exceptions import InvalidPath, InvalidRequest
 from jwt.utils import base64url_encode, to_base64url_uint
 
 from session import Session
@@ -22,12 +22,12 @@ RSA_ALGORITHMS = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"]
 
 
 class KeySet:
+    """Refreshes the key in a thread. If your server forks, create the key set in each worker process."""
+
     def __init__(self, signet: Session, name: str, algorithm: str) -> None:
         self._signet = signet
         self._name = name
         self._algorithm = algorithm
-        self._refreshing = threading.Lock()
-        self._next_read = 0.0
         self._expires = 0.0
         self._read()
 
@@ -35,6 +35,8 @@ class KeySet:
         supported = RSA_ALGORITHMS if key_type.startswith("rsa-") else ALGORITHMS.get(key_type, [])
         if algorithm not in supported:
             raise ValueError(f"the key {name} has the type {key_type}, so it can't sign with {algorithm}")
+
+        threading.Thread(target=self._refresh_forever, daemon=True).start()
 
     def encode(self, claims: dict[str, Any], headers: dict[str, Any] | None = None) -> str:
         """Return a signed JWT, as jwt.encode does."""
@@ -46,8 +48,11 @@ class KeySet:
             return self._sign(payload, headers or {})
 
     def jwks(self) -> dict[str, Any]:
-        """Return the public keys that verifiers should trust."""
-        key = self._current()
+        """Return the public keys that verifiers should trust. During an outage, return the last ones for an hour."""
+        if time.time() >= self._expires:
+            raise RuntimeError(f"the public keys of {self._name} are out of date")
+
+        key = self._key
         published = []
         for number, version in key["keys"].items():
             if version["state"] in ("pending", "active", "retired") and int(number) >= key["min_decryption_version"]:
@@ -55,7 +60,7 @@ class KeySet:
         return {"keys": published}
 
     def _sign(self, payload: str, headers: dict[str, Any]) -> str:
-        key = self._current()
+        key = self._key
         number = key["default_version"]
         header = {"typ": "JWT", **headers, "alg": self._algorithm, "kid": key_id(key["keys"][str(number)])}
         signing_input = base64url_encode(json.dumps(header, separators=(",", ":")).encode()).decode() + "." + payload
@@ -75,24 +80,23 @@ class KeySet:
         signed = self._signet.call(lambda c: c.adapter.post(f"/v1/transit/sign/{self._name}", json=request))
         return f"{signing_input}.{signed['data']['signature'].split(':')[-1]}"
 
-    def _current(self) -> dict[str, Any]:
-        """Return the key's description. During an outage, return the last one for a limited time."""
-        with self._refreshing:
-            if time.time() >= self._next_read:
-                try:
-                    self._read()
-                except Exception:
-                    self._next_read = time.time() + REFRESH_SECONDS
-                    logging.exception("can't read the key %s", self._name)
-
-        if time.time() >= self._expires:
-            raise RuntimeError(f"the public keys of {self._name} are out of date")
-        return self._key
+    def _refresh_forever(self) -> None:
+        while True:
+            time.sleep(REFRESH_SECONDS)
+            try:
+                self._read()
+            except Exception:
+                logging.exception("can't read the key %s", self._name)
 
     def _read(self) -> None:
-        response = self._signet.call(lambda c: c.adapter.get(f"/v1/transit/keys/{self._name}", params={"limit": 100}))
+        path = f"/v1/transit/keys/{self._name}"
+        try:
+            response = self._signet.call(lambda c: c.adapter.get(path, params={"limit": 100}))
+        except InvalidPath:
+            self._expires = 0  # The key was deleted, so stop publishing it.
+            raise
+
         self._key: dict[str, Any] = response["data"]
-        self._next_read = time.time() + REFRESH_SECONDS
         self._expires = time.time() + MAX_STALE_SECONDS
 
 
