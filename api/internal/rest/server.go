@@ -115,7 +115,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.Config.Console.ServeHTTP(w, r)
 		return
 	}
-	h[wire.HeaderRequestID] = []string{rq.Origin.RequestID} // many responses have no place for it in their body
+	// Many responses have no place for the ID in their body. Only the SDK gets the header, because a gateway may
+	// forward all X-Signet- headers as the identity of its user.
+	if FromSDK(r) {
+		h[wire.HeaderRequestID] = []string{rq.Origin.RequestID}
+	}
 	err := cmp.Or(unlocated, s.normalize(rq))
 	if limited := s.limitSource(rq); limited != nil {
 		err = limited // takes precedence over the errors above
