@@ -73,8 +73,11 @@ func laterVersionsKeepIt(s server) {
 		s.t.Errorf("the versions are %s", got)
 	}
 	key := s.read("transit/keys/later")
-	if key.Text("data", "type") != "ed25519" || key.Text("data", "keys", "1", "name") != "P-256" || len(key.Text("data", "keys", "2", "public_key")) != 44 {
+	if key.Text("data", "type") != "ed25519" || key.Text("data", "keys", "1", "name") != "P-256" || len(key.Text("data", "keys", "3", "public_key")) != 44 {
 		s.t.Errorf("transit shows %s", key)
+	}
+	if got := key.Text("data", "keys", "2", "public_key"); got != "" {
+		s.t.Errorf("a plain read offers the compromised version's public key %s", got)
 	}
 }
 
