@@ -118,7 +118,8 @@ func (c *Client) withToken(ctx context.Context, cl call, send func(token Secret)
 		watch := &tokenWatch{}
 		token, err := c.tokenFor(context.WithValue(ctx, tokenWatchKey{}, watch), cl)
 		if err != nil && rejected != nil {
-			rejected.Errors = append(rejected.Errors, "logging in again failed: "+err.Error())
+			rejected.Errors = append(rejected.Errors,
+				"the token is no longer valid, and logging in again failed: "+err.Error())
 			return rejected
 		}
 		if err != nil {
