@@ -235,16 +235,21 @@ func TestWitnessReturnsAfterItsRecordsWerePruned(t *testing.T) {
 	l := n.status()
 	fetcher, _ := n.monitor(l)
 	n.call("POST", "transit/keys/k", map[string]string{"type": "ed25519"}, nil)
-	eventually(t, "the tile before the witness's is pruned, and the one after it", func() bool {
+	eventually(t, "pruning has passed the witness's tile", func() bool {
 		batch := make([]map[string]string, 1000)
 		for i := range batch {
 			batch[i] = map[string]string{"input": rand.Text()[:24]}
 		}
 		n.call("POST", "transit/sign/k", map[string]any{"batch_input": batch}, nil)
 		n.prove()
-		_, before := fetcher.ReadTile(t.Context(), 0, held.Size/256-1, 0)
-		_, after := fetcher.ReadTile(t.Context(), 0, held.Size/256+1, 0)
-		return errors.Is(before, os.ErrNotExist) && errors.Is(after, os.ErrNotExist)
+
+		// The node also keeps the tile of the size that it last sent to the witness, so try all later tiles.
+		for tile, complete := held.Size/256+1, n.status().Size/256; tile < complete; tile++ {
+			if _, err := fetcher.ReadTile(t.Context(), 0, tile, 0); errors.Is(err, os.ErrNotExist) {
+				return true
+			}
+		}
+		return false
 	})
 	w.start()
 	n.wantNoFindings()
