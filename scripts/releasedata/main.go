@@ -55,7 +55,7 @@ func run(binary, out, suffix string) error {
 			return fmt.Errorf("%s: %w", variant.name, err)
 		}
 	}
-	return os.WriteFile(filepath.Join(dir, "README.md"), []byte(readme(v)), 0o644)
+	return nil
 }
 
 // versionOf returns the binary's version.
@@ -93,28 +93,4 @@ func (v variant) make(binary, version, out string) error {
 		return err
 	}
 	return pack(filepath.Join(out, v.name+".tar.gz"), dir, manifestFile, "data", "audit")
-}
-
-func readme(version string) string {
-	return fmt.Sprintf(`# Data written by signet %[1]s
-
-Data directories and audit logs, written by the binary of %[1]s and packed by
-`+"`go run ./scripts/releasedata BINARY`"+`. The tests of api/apitest/upgrade
-open each of them with the current daemon. Do not edit or regenerate them: they must
-come from the release itself.
-
-**The shares, tokens and keys in here are fixtures.** They were made for this
-directory, they are public, and they protect nothing. Never use them.
-
-| file | state | its last process | audit log |
-|---|---|---|---|
-| log.tar.gz | in the raft log alone | was killed with SIGKILL | from the first record on |
-| snapshot.tar.gz | a raft snapshot, and entries after it | stopped on SIGTERM | restarts after 2100 entries, as when an operator moves the old one away |
-
-Each has `+"`data/`, `audit/` and `manifest.json`"+`: the shares, the tokens with the time at
-which each expires (the root token never does, the others live 32 days at most: the
-tests expect expired ones to be rejected), refresh tokens and approval requests if the release has them
-(the tests set the clock back for those), a trust file and a receipt if the release has them, how each process ended, and
-requests with the responses that %[1]s gave. Free pages of raft.db are zeroed.
-`, version)
 }
