@@ -67,6 +67,7 @@ type page struct {
 	doc      *Document
 	listedAt map[*schema]string // object → link to the endpoint that lists its fields
 	linked   []string           // names of the objects that fields refer to
+	tables   []printedTable
 }
 
 func (p *page) printf(format string, args ...any) { fmt.Fprintf(p, format, args...) }
@@ -95,7 +96,7 @@ func (p *page) entry(op *operation, aliases []*operation) {
 	}
 	if op.query != nil {
 		p.printf("\n**Query parameters:**\n")
-		p.table(op.query)
+		p.table(op.query, "the query of "+linkTo(op))
 	}
 	if op.Body != nil {
 		for name := range op.Body.Content {
@@ -139,7 +140,11 @@ func (p *page) part(op *operation, lead string, s *schema) {
 	default:
 		p.listedAt[object] = linkTo(op)
 		p.printf("\n%s\n", lead)
-		p.table(object)
+		if object.direction == inRequest {
+			p.table(object, "the request of "+linkTo(op))
+		} else {
+			p.table(object, "the response of "+linkTo(op))
+		}
 	}
 }
 
@@ -154,30 +159,7 @@ func (p *page) objects() {
 		if object.Description != "" {
 			p.printf("\n%s\n", object.Description)
 		}
-		p.table(object)
-	}
-}
-
-// table lists an object's fields. It has a column for the defaults of a request, and marks optional fields of a response.
-func (p *page) table(object *schema) {
-	if object.direction == inRequest {
-		p.printf("\n| Name | Type | Default | Description |\n|---|---|---|---|\n")
-	} else {
-		p.printf("\n| Name | Type | Description |\n|---|---|---|\n")
-	}
-	for _, f := range object.Properties {
-		cells := []string{"`" + f.name + "`", p.typeOf(f.schema)}
-		switch required := slices.Contains(object.Required, f.name); {
-		case object.direction == inRequest && required:
-			cells = append(cells, "**required**")
-		case f.isConditional:
-			cells = append(cells, "see description")
-		case object.direction == inRequest:
-			cells = append(cells, cmp.Or(f.fallback, "optional"))
-		case !required:
-			cells[1] += ", optional"
-		}
-		p.printf("| %s | %s |\n", strings.Join(cells, " | "), strings.ReplaceAll(f.text, "|", `\|`))
+		p.table(object, fmt.Sprintf("[%s](%s)", p.linked[i], anchor(p.linked[i])))
 	}
 }
 
