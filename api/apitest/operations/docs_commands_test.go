@@ -33,7 +33,7 @@ func TestDocumentedCommandsRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if script := commandsOf(string(text)); script != "" {
+		if script := commandsOf(withExampleSetup(t, string(text))); script != "" {
 			ran++
 			t.Run(filepath.Base(page), func(t *testing.T) {
 				t.Parallel()
@@ -56,6 +56,15 @@ var (
 	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
 	exitCodeLine    = regexp.MustCompile(`(?m)^(.*\S)\s+# exits with (\d).*$`)
 )
+
+// withExampleSetup inserts the page example-setup.md where a guide sends its reader there.
+func withExampleSetup(t *testing.T, page string) string {
+	setup, err := os.ReadFile("../../../docs/example-setup.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Replace(page, "[set up the example application](example-setup.md)", string(setup), 1)
+}
 
 // commandsOf extracts a page's script. It returns "" if the page has no commands.
 func commandsOf(text string) string {

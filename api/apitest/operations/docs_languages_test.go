@@ -56,7 +56,7 @@ func newGuide(t *testing.T, page string, needs ...string) guide {
 		t.Skipf("%q: %v", needs, err)
 	}
 	return guide{
-		page:       string(fixture.ReadFile(t, "../../../docs/"+page)),
+		page:       withExampleSetup(t, string(fixture.ReadFile(t, "../../../docs/"+page))),
 		dir:        t.TempDir(),
 		rejections: string(fixture.ReadFile(t, "testdata/languages/rejections.sh")),
 	}
