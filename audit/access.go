@@ -52,7 +52,7 @@ func (d *directory) applyAccess(active *os.File, segments []segment, logger hclo
 		return fmt.Errorf("audit directory: %w", err)
 	}
 	if info.Mode()&0o002 != 0 && info.Mode()&fs.ModeSticky == 0 {
-		logger.Warn("every user may remove files from the audit directory: chmod o-w", "path", d.path)
+		logger.Warn("the audit directory is world-writable, so any user can delete records; run chmod o-w on it", "path", d.path)
 	}
 	failed := setAccess(d.self, info.Mode()|directoryMode(d.mode), d.gid)
 	for _, s := range segments {
@@ -67,10 +67,10 @@ func (d *directory) applyAccess(active *os.File, segments []segment, logger hclo
 		}
 	}
 	if failed = errors.Join(failed, d.applyAccessBelow(TreeDir), d.applyAccessBelow(TotalsDir)); failed != nil {
-		logger.Warn("not everything in the audit directory has the configured mode and group", "error", failed)
+		logger.Warn("could not set the configured mode and group on some files in the audit directory", "error", failed)
 	}
 	if closed := privateParent(d.path); closed != "" && d.mode&0o044 != 0 {
-		logger.Warn("other users cannot reach the audit log, despite its mode: a directory above it is private; set path in the audit block", "directory", closed)
+		logger.Warn("other users cannot reach the audit log because a parent directory is private; choose another path in the audit block", "directory", closed)
 	}
 	return nil
 }

@@ -176,7 +176,7 @@ func (a *archiver) urgent(segments []segment) bool {
 	free, err := a.dir.free()
 	short := err == nil && free < shortSpace
 	if short && !a.short {
-		a.o.Logger.Warn("less than 1 GiB is free for the audit log, and without space the node refuses requests; free some, or set keep_size or keep_for in the audit block",
+		a.o.Logger.Warn("less than 1 GiB is free for the audit log, and the node rejects requests once the disk is full; free some space, or set keep_size or keep_for in the audit block",
 			"path", a.dir.path, "free_bytes", free)
 	}
 	a.short = short

@@ -29,7 +29,7 @@ func (j *journal) close() error {
 	j.mu.Unlock()
 	var errs []error
 	if failed != nil {
-		errs = append(errs, fmt.Errorf("%w; not recorded: %d late records, and the count of %d refused requests", failed, int64(late)+lost, refused))
+		errs = append(errs, fmt.Errorf("%w; %d late records and the count of %d rejected requests were not written", failed, int64(late)+lost, refused))
 	}
 	if !isFatal(failed) {
 		errs = append(errs, j.file.finish())

@@ -11,7 +11,7 @@ var (
 	ErrUnavailable = errors.New("audit log unavailable")
 
 	// ErrLost means that a record will never be written because the log has failed permanently.
-	ErrLost = errors.New("the record is lost")
+	ErrLost = errors.New("the audit record is lost")
 
 	// ErrCorrupt is returned by Open and Read if a line of the log is malformed or out of sequence.
 	// Use errors.As with *CorruptError to locate the line.
@@ -38,7 +38,7 @@ var (
 var (
 	errFull      = errors.New("no space left for the audit log; free space to resume")
 	errDirectory = errors.New("the audit directory was removed, renamed or replaced; put it back or restart the node")
-	errSize      = errors.New("the audit log file was cut or extended by someone else; restart the node to check it")
+	errSize      = errors.New("the audit log file was truncated or extended by another program; restart the node to check it")
 )
 
 // errTaken means that another program, such as logrotate, moved, removed or emptied the active

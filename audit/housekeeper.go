@@ -111,7 +111,7 @@ func (l *Log) report() bool {
 	case err == nil && lastLogged != nil:
 		l.logger.Info("the audit log works again", "path", j.file.path)
 	case err != nil && (lastLogged == nil || lastLogged.Error() != err.Error()):
-		l.logger.Error("the audit log fails; operations are refused", "path", j.file.path, "error", err)
+		l.logger.Error("the audit log is unwritable; rejecting requests", "path", j.file.path, "error", err)
 	}
 	return err != nil && !dead
 }

@@ -73,7 +73,7 @@ func Open(o Options) (*Log, error) {
 	l.housekeeper.init(l.now())
 	l.packs.New = func() any { return new(pack) }
 	if torn > 0 {
-		l.logger.Warn("cut a torn last line off the audit log; it was never acknowledged", "path", f.path, "bytes", torn)
+		l.logger.Warn("removed an incomplete, unacknowledged record from the end of the audit log", "path", f.path, "bytes", torn)
 	}
 	l.measure()
 	f.copying = j.noteProgress

@@ -77,7 +77,7 @@ func (m *merger) addCopy(path string) error {
 		return err
 	}
 	if info.IsDir() {
-		return fmt.Errorf("%s is a directory; verify it by itself, or name those of its files that fill gaps", path)
+		return fmt.Errorf("%s is a directory; verify it separately, or list the files in it that you want to include", path)
 	}
 	p := &part{kind: copiedPart, path: path}
 	ok, err := m.open(p)

@@ -122,7 +122,7 @@ func (f *file) resume(saved position, segments []segment) (torn int64, err error
 	}
 	first := f.firstRecord(fileName)
 	if isOwn(&first, opSegment) && first.Fields["format"] != segmentFormat {
-		return 0, errors.New("a later release wrote it; start that one, or move the directory away")
+		return 0, errors.New("a later release of Signet wrote this log; run that release, or move the audit directory aside")
 	}
 	if first.Seq != 0 && (first.Seq <= newest || first.Seq < saved.synced.segment) { // the active file starts at a sequence number that earlier segments have already used
 		if f.startupHeader.foreign, err = f.setAside(); err == nil {
@@ -208,7 +208,7 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 		return 0, cmp.Or(err, errSize)
 	}
 	if err := f.log.Truncate(s.offset); err != nil {
-		return 0, fmt.Errorf("cutting off the torn last line: %w", withoutPath(err))
+		return 0, fmt.Errorf("removing the incomplete last record: %w", withoutPath(err))
 	}
 	return info.Size() - s.offset, nil
 }

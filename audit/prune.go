@@ -91,7 +91,7 @@ func (a *archiver) remove(s segment, rule string) error {
 			return errHeld
 		}
 		record.Fields["held_by"] = sinks
-		a.o.Logger.Error("pruning audit records that a sink holds, because less than 1 GiB is free", "seqs", pruned, "sinks", sinks)
+		a.o.Logger.Error("pruning audit records that a sink hasn't received, because less than 1 GiB is free", "seqs", pruned, "sinks", sinks)
 	}
 	if err := a.log.appendOwn(record); err != nil && (!errors.Is(err, errFull) || !a.log.AppendLate(record)) {
 		return err

@@ -54,7 +54,7 @@ func (s *scanner) scan() bool {
 		s.err = err
 		return false
 	case size > MaxRecord:
-		return s.refuse("the line is longer than a record can be")
+		return s.refuse("the line exceeds the maximum record size")
 	}
 	rec, why := jsonl.Parse(line[:len(line)-1])
 	if why != "" {

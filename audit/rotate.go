@@ -193,7 +193,7 @@ func (f *file) publish(previous, next uint64) (err error) {
 	closed := segmentName(previous, plainSuffix)
 	if previous != 0 {
 		if f.dir.has(closed) || f.dir.has(segmentName(previous, gzipSuffix)) {
-			return fmt.Errorf("%s is there already; move it away", closed)
+			return fmt.Errorf("%s already exists; move it out of the audit directory", closed)
 		}
 		if err := f.dir.Rename(closingName, closed); err != nil {
 			return err
@@ -219,7 +219,7 @@ func (f *file) setAside() (name string, err error) {
 		return "", err
 	}
 	f.events.foreign.Add(1)
-	f.o.Logger.Error("renamed a foreign file found at the audit log's path; find out who put it there", "path", f.path, "renamed", name)
+	f.o.Logger.Error("renamed an unexpected file found at the audit log's path; find out who put it there", "path", f.path, "renamed", name)
 	return name, nil
 }
 
@@ -233,7 +233,7 @@ func rotationError(err error) error {
 	case isFull(err):
 		return fmt.Errorf("%w (%w)", errFull, withoutPath(err))
 	}
-	return fmt.Errorf("no new file of the audit log can be made: %w", withoutPath(err))
+	return fmt.Errorf("can't create a new audit log file: %w", withoutPath(err))
 }
 
 func withoutPath(err error) error {

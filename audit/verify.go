@@ -80,7 +80,7 @@ func verify(dir string, copies []string, hashed *Hashed, fn func(line []byte, re
 		}
 	}
 	if m.report.Files == 0 {
-		return nil, fmt.Errorf("%s holds no audit log: %w", dir, fs.ErrNotExist)
+		return nil, fmt.Errorf("%s contains no audit log: %w", dir, fs.ErrNotExist)
 	}
 	r := m.report
 	var gaps spans

@@ -54,7 +54,7 @@ func (m *merger) scanHashed(p *part) bool {
 		seq, why := seqOf(line), ""
 		switch {
 		case size > MaxRecord:
-			why = "the line is longer than a record can be"
+			why = "the line exceeds the maximum record size"
 			seq, line = 0, []byte("\n") // this may be only its end, and that a true record
 		case m.hashed.has(seq, seq) && !isNodeRecord(line):
 			p.rec.Seq, p.rec.Type = seq, ""

@@ -7,7 +7,7 @@ import (
 
 // errStale means that a segment was rotated, replaced or removed under a reader, which must list
 // the segments again.
-var errStale = errors.New("the files of the audit log are changing; try again")
+var errStale = errors.New("the audit log was rotated or pruned during the read; try again")
 
 // view is the list of segments at one moment.
 type view struct {

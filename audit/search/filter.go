@@ -99,15 +99,15 @@ func (f *Filter) Validate() error {
 	case f.Kind != "" && !slices.Contains(Kinds(), f.Kind):
 		return invalid("the kind must be one of %s", strings.Join(Kinds(), ", "))
 	case len(f.Texts) > MaxTexts || slices.Contains(f.Texts, ""):
-		return invalid("at most %d texts can be searched for at once, and none can be empty", MaxTexts)
+		return invalid("a search accepts at most %d text filters, and none can be empty", MaxTexts)
 	case len(f.Exclude) > MaxExcluded:
 		return invalid("at most %d values can be excluded", MaxExcluded)
 	case f.ToSeq != 0 && f.ToSeq < f.FromSeq:
-		return invalid("the range of seqs ends before it begins")
+		return invalid("the range of sequence numbers ends before it begins")
 	}
 	for _, x := range f.Exclude {
 		if len(x.Exclude) > 0 || x.FromSeq != 0 || x.ToSeq != 0 {
-			return invalid("an exclusion cannot have exclusions or seqs")
+			return invalid("an exclusion can't contain other exclusions or sequence numbers")
 		}
 		if err := x.Validate(); err != nil {
 			return err

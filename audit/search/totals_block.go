@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	errBadBlock = errors.New("a file of totals is damaged")
-	errSealed   = errors.New("totals need the audit key")
+	errBadBlock = errors.New("an audit totals file is damaged")
+	errSealed   = errors.New("audit totals are unavailable while the node is sealed")
 )
 
 // block describes the totals of consecutive records, all of which were readable. Its file has a line with

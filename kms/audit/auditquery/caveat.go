@@ -40,7 +40,7 @@ func (f *fanout) lacksBefore(nanos int64, format string, args ...any) {
 // lacksFormerLogs is like lacksBefore, for nodes that are gone, if the question extends to those.
 func (f *fanout) lacksFormerLogs(nanos int64, text string) {
 	if !f.query.skipRemoved && f.filter.FromSeq == 0 && f.filter.ToSeq == 0 {
-		f.add(caveat{until: timeOf(nanos), former: true, text: text + ", ask for a later time, or skip removed nodes with skip_removed (--skip-removed)"})
+		f.add(caveat{until: timeOf(nanos), former: true, text: text + ", search from a later time, or skip removed nodes with skip_removed (--skip-removed)"})
 	}
 }
 
@@ -57,14 +57,14 @@ func (f *fanout) add(c caveat) {
 // checkMember accounts for a removed node that had m's id, and is therefore no longer listed.
 func (f *fanout) checkMember(m raftstore.Member) {
 	if !m.Removed {
-		f.lacksFormerLogs(m.Rejoined, fmt.Sprintf("before %s, the id %s was that of a node that has been removed; read its files", roundedUp(m.Rejoined), m.NodeID))
+		f.lacksFormerLogs(m.Rejoined, fmt.Sprintf("before %s, the ID %s belonged to a node that has been removed; read that node's audit files", roundedUp(m.Rejoined), m.NodeID))
 	}
 }
 
 // checkRebuild accounts for the members from before a disaster recovery, which are no longer listed.
 func (f *fanout) checkRebuild() {
 	if r := f.call.View.DisasterRecovery; r != nil {
-		f.lacksFormerLogs(r.Time, fmt.Sprintf("the cluster was rebuilt at %s, and its former nodes cannot be asked; read their files", roundedUp(r.Time)))
+		f.lacksFormerLogs(r.Time, fmt.Sprintf("the cluster was rebuilt by disaster recovery at %s, so its former nodes can't be searched; read their audit files", roundedUp(r.Time)))
 	}
 }
 
@@ -80,16 +80,16 @@ func (f *fanout) checkMount() {
 			created = k.Created
 		}
 		if movedSince(m, created) {
-			f.lacksBefore(m.Enabled, "before %s, when it was moved or undeleted, the mount at %s may have had other paths, which its records keep; "+
-				"ask without the mount, by kid, or for a later time", path)
+			f.lacksBefore(m.Enabled, "before %s, when it was moved or undeleted, the mount at %s may have had other paths, and this search misses the records under those paths; "+
+				"search without the mount, by kid, or from a later time", path)
 		}
 	}
 	for _, m := range v.Mounts().All() {
 		switch {
 		case key != "" && !hasHad(f.call, m, key):
 		case m.Path == path && m.Deleted != 0 && m.MovedFrom != "":
-			f.lacksBefore(m.Enabled, "before %s, a mount that is now disabled at %s may have had other paths, which its records keep; "+
-				"ask without the mount, or for a later time", path)
+			f.lacksBefore(m.Enabled, "before %s, a mount that is now disabled at %s may have had other paths, and this search misses the records under those paths; "+
+				"search without the mount, or from a later time", path)
 		case f.query.Mode == following && m.MovedFrom == path && m.Path != path:
 			f.lacksBefore(m.Enabled, "at %s, the mount was moved to %s; follow it there", m.Path)
 		}
@@ -104,7 +104,7 @@ func (f *fanout) checkHashes() {
 	}
 	for _, m := range v.Mounts().All() {
 		if t := v.Tombstone(m.UUID, f.filter.Key); t != nil && len(t.KIDs) > 0 {
-			f.lacksBefore(t.Destroyed, "an issuer with this name was destroyed at %s, and its hashes can no longer be computed; search by jti, or ask for a later time")
+			f.lacksBefore(t.Destroyed, "an issuer with this name was destroyed at %s, and its hashes can no longer be computed; search by jti, or from a later time")
 		}
 	}
 }
@@ -232,12 +232,12 @@ func (f *fanout) explain(doubt string) string {
 		return fmt.Sprintf("batches from before %s, when the key's mount was moved or undeleted, record no kid and may be those of another key "+
 			"with its name; search by key and version", roundedUp(f.filter.KIDSince.UnixNano()))
 	case search.DoubtKID:
-		return "some requests, such as batches, record no kid and may concern the version that had this one; search by key and version"
+		return "some requests, such as batches, record no kid and may have used the key version with this kid; search by key and version"
 	case search.DoubtRewrap:
 		return "rewraps may have decrypted with this version, but do not record it; " +
 			"search by key and the operation transit/rewrap, or exclude that operation"
 	}
-	return "a node of a later release left out records that may match; ask that node"
+	return "a node that runs a later release left out records that may match; send the search to that node to see why"
 }
 
 // differsWithoutRules reports whether a node from before matchRules 1 may have given another answer

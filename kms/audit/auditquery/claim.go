@@ -65,8 +65,8 @@ func warnOfUnhashedClaim(c *node.Call, issuer, claim string) bool {
 		}
 	})
 	if len(names) > 0 {
-		c.Warn(fmt.Sprintf("the hash misses the tokens of profiles that record this claim in clear, such as %q: "+
-			"search by key, and select them by the field claims", names[0]))
+		c.Warn(fmt.Sprintf("the hash misses the tokens of profiles that record this claim in plaintext, such as %q: "+
+			"search by key instead, and check the claims field of each record", names[0]))
 	}
 	return len(names) > 0
 }

@@ -50,10 +50,10 @@ func cursorOf(q *query) (*cursor, error) {
 	c := new(cursor)
 	b, err := base64.RawURLEncoding.DecodeString(q.after)
 	if err != nil || json.Unmarshal(b, c) != nil || c.Nodes == nil || slices.Contains(slices.Collect(maps.Values(c.Nodes)), nil) {
-		return nil, badRequest("after must be the next or tail of an earlier response; for a time, use from")
+		return nil, badRequest("after must be the next or tail cursor from an earlier response; to start at a time, use from")
 	}
 	if !bytes.Equal(c.Terms, q.fingerprint()) {
-		return nil, badRequest("after belongs to another question: repeat its filters, times and order exactly")
+		return nil, badRequest("the cursor in after belongs to a different search; send the same filters, times, and order as for the first page")
 	}
 	return c, nil
 }

@@ -39,13 +39,13 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 	err = s.node.Read(c, node.Operation{Name: "sys/audit-hash", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 		value, err := req.Input.Value()
 		if err != nil || !req.Input.IsSet() {
-			return badRequest("input must be the value in base64")
+			return badRequest("input is missing; send the value to hash, in base64")
 		}
 		if req.Claim != "" && len(value) > maxClaimValue {
-			return badRequest("a claim's value has at most %d bytes", maxClaimValue)
+			return badRequest("a claim's value must be at most %d bytes", maxClaimValue)
 		}
 		if req.Key == "" || len(req.Key) > maxText || len(req.Mount) > maxText || len(req.Claim) > maxText {
-			return badRequest("key must name a key or an issuer; key and claim have at most %d bytes", maxText)
+			return badRequest("key must name a key or an issuer; key and claim must each be at most %d bytes", maxText)
 		}
 		req.Mount, req.Key = cutMount(req.Mount, req.Key)
 		domains, err := domainsOf(c, req)
@@ -58,7 +58,7 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 			a.Note("for_claim", req.Claim)
 		}
 		if !s.hashes.Allow() {
-			return &errs.Limited{After: time.Second, Text: "this node computes one audit hash a second"}
+			return &errs.Limited{After: time.Second, Text: "too many audit hash requests; the limit is one per second on each node"}
 		}
 		var legacy []string
 		forms := map[string][][]byte{} // kind → the value's forms
@@ -79,7 +79,7 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 		}
 		if room := search.MaxHashes - len(legacy); len(out.Hashes) > room {
 			out.Hashes, out.Incomplete = out.Hashes[:room], true
-			c.Warn("too many mounts have had a key with this name, so the hashes miss the records of some; name the operation")
+			c.Warn("too many mounts have had a key with this name, so the hashes miss the records of some of them; specify the operation")
 		}
 		out.Hashes = append(out.Hashes, legacy...)
 		out.Incomplete = req.Claim != "" && warnOfUnhashedClaim(c, req.Key, req.Claim) || out.Incomplete
@@ -173,7 +173,7 @@ func ownersOf(c *node.Call, path, key string) (owners []hashOwner, _ error) {
 // path stands for all paths, but only one mount may have the key now.
 func mountsOfKey(c *node.Call, path, key string) ([]*mounts.Mount, error) {
 	if n := len(mountsWith(c, key)); path == "" && n > 1 {
-		return nil, badRequest("%d mounts have a key with this name, each with other hashes; name the mount", n)
+		return nil, badRequest("%d mounts have a key with this name, and their HMACs differ; name the mount in the mount field (--mount)", n)
 	}
 	var there, others []*mounts.Mount
 	for _, m := range c.View.Mounts().All() {
@@ -190,7 +190,7 @@ func mountsOfKey(c *node.Call, path, key string) ([]*mounts.Mount, error) {
 		return []*mounts.Mount{current}, nil
 	}
 	if len(there) > 1 {
-		c.Warnf("%d mounts at this path have had a key with this name; the hashes are those of all", len(there))
+		c.Warnf("%d mounts at this path have had a key with this name; the result includes the HMACs for all of them", len(there))
 	}
 	left := func(m *mounts.Mount) int64 {
 		if m == current {

@@ -62,17 +62,17 @@ func otherMeaning(c *node.Call, name string) string {
 	for _, spelling := range []string{name, strings.ToLower(name)} {
 		switch {
 		case c.View.Application(spelling) != nil:
-			return "; for the application, ask by who=" + spelling
+			return "; for the application, search by who=" + spelling
 		case len(rolesOf(c, spelling)) > 0:
-			return "; for the logins of the role, ask by who=" + gate.Scrub(spelling)
+			return "; for the logins of the role, search by who=" + gate.Scrub(spelling)
 		case len(mountsWith(c, spelling)) > 0:
-			return "; for the key or issuer, ask by key=" + spelling
+			return "; for the key or issuer, search by key=" + spelling
 		case c.View.Mounts().At(spelling+"/") != nil:
-			return "; for the mount, ask by mount=" + spelling
+			return "; for the mount, search by mount=" + spelling
 		case c.View.Mounts().At("auth/"+spelling+"/") != nil:
-			return "; for the auth method, ask by mount=auth/" + spelling
+			return "; for the auth method, search by mount=auth/" + spelling
 		case c.View.Policy(spelling) != nil:
-			return "; for the tokens with that policy, ask by text=" + spelling
+			return "; for the tokens with that policy, search by text=" + spelling
 		}
 	}
 	return ""
@@ -86,15 +86,15 @@ func (f *fanout) explainFilters() {
 	c, filter := f.call, &f.filter
 	warn := c.Warnf
 	if len(filter.WhoRoles) > 0 {
-		warn("who finds the logins of a role, but not the requests of its tokens; " +
-			"ask by their accessors, which the logins have in fields.new_accessor, or by the role's application")
+		warn("the who filter finds the logins of a role, but not the requests of its tokens; " +
+			"to find both, use the role filter (--role)")
 	}
 	for _, x := range append([]search.Filter{*filter}, filter.Exclude...) {
 		if instead := pathAsOperation(c, x.Operation); instead != "" {
-			warn("%s is a path, and operations name neither mount nor key; ask by %s", quote(x.Operation), instead)
+			warn("%s is a request path, but an operation's name contains no mount or key; search by %s", quote(x.Operation), instead)
 		}
 		if x.Code != "" && !slices.Contains(wire.Codes(), wire.Code(x.Code)) && !slices.Contains(jose.Reasons(), jose.Reason(x.Code)) {
-			warn("%s is no error code of this release; codes are words such as permission_denied, not HTTP statuses", quote(x.Code))
+			warn("%s isn't a known error code; use a code such as permission_denied, not an HTTP status", quote(x.Code))
 		}
 	}
 	if slices.ContainsFunc(f.parts, func(p *part) bool { return p.answer != nil && !p.answer.isEmpty() }) {
@@ -104,24 +104,24 @@ func (f *fanout) explainFilters() {
 	case name != "" && c.View.Application(name) == nil:
 		warn("no application is named %s now%s", quote(name), otherMeaning(c, name))
 	case filter.Who != "" && filter.WhoRoles == nil && mayBeGivenName(c, filter.Who) && otherMeaning(c, filter.Who) != "":
-		warn("no caller was found as %s%s", quote(filter.Who), otherMeaning(c, filter.Who))
+		warn("no caller is named %s%s", quote(filter.Who), otherMeaning(c, filter.Who))
 	case filter.Type == audit.TypeIntent && filter.Outcome+filter.Code != "":
-		warn("an intent has no outcome or code; ask by type=outcome")
+		warn("intent records have no outcome or code; search by type=outcome")
 	case filter.Outcome == audit.OutcomeOK && filter.Code != "" && !slices.Contains(operation.MissingCodes(), filter.Code):
-		warn("a success has no code; leave out the outcome")
+		warn("successful requests have no error code; remove the outcome filter")
 	case slices.Contains(jose.Reasons(), jose.Reason(filter.Code)):
-		warn("only a batch records why a JWT was rejected as a code; for single requests, ask by text=%s", filter.Code)
+		warn("only a batch records why a JWT was rejected as a code; for single requests, search by text=%s", filter.Code)
 	}
 	for _, name := range []string{
 		filter.Who, filter.Accessor, filter.Application, filter.RequestID, filter.CorrelationID,
 		filter.Key, filter.KID, filter.JTI,
 	} {
 		if strings.Contains(name, "*") {
-			warn("only operation takes a wildcard; for a part of %s, ask by text", quote(name))
+			warn("only the operation filter accepts a wildcard; to match a part of %s, search by text", quote(name))
 		}
 		for _, r := range name {
 			if r > unicode.MaxASCII && !unicode.IsLetter(r) {
-				warn("%s has the character %U, which may have come with a paste", quote(name), r)
+				warn("%s has the character %U, which may have been pasted by accident", quote(name), r)
 				break
 			}
 		}

@@ -47,7 +47,7 @@ func (p *parameters) raw(name string) string {
 }
 
 func (p *parameters) checked(name, value string) string {
-	p.require(!gate.LooksSecret(value), "%s looks like a token or a share, which the log never holds: search by accessor, jti or keyed hash", name)
+	p.require(!gate.LooksSecret(value), "%s looks like a token or a share, which the audit log never contains; search by accessor, jti, or HMAC", name)
 	p.require(len(value) <= maxText && utf8.ValidString(value), "%s must be UTF-8 of at most %d bytes", name, maxText)
 	return value
 }

@@ -112,7 +112,7 @@ func (s *Service) answerPeer(ctx context.Context, from string, sealed []byte) ([
 		return nil, refusal(codeUnsupported)
 	}
 	if q.From != from || q.To != s.self {
-		return nil, badRequest("the question was sent between other nodes")
+		return nil, badRequest("the audit query names the wrong sending or receiving node")
 	}
 	a, err := s.answer(ctx, q)
 	if err != nil {
@@ -154,7 +154,7 @@ func (a *answer) pack(m mode) ([]byte, error) {
 				a.Counts.Other.Add(g.AuditTally)
 			}
 		default:
-			return nil, errors.New("the answer exceeds the size of a peer message")
+			return nil, errors.New("the audit search result is too large to send to another node")
 		}
 	}
 }

@@ -46,17 +46,17 @@ func (s *Service) enter(p place) (leave func(), err error) {
 	}
 	switch {
 	case !p.follows && same >= maxPerCaller:
-		return nil, limited("this token is already searching the audit log %d times; wait for one search to end", same)
+		return nil, limited("this token is already running %d audit searches, which is the limit; wait for one to finish", same)
 	case same >= maxPerCaller:
-		return nil, limited("this token already follows the audit log %d times; end one of them", same)
+		return nil, limited("this token already follows the audit log in %d requests, which is the limit; stop one of them", same)
 	case related >= maxPerFamily:
-		return nil, limited("the tokens of %s already search or follow the audit log %d times; end one of these requests", p.family, related)
+		return nil, limited("the tokens of %s are already running %d audit searches, which is their shared limit; stop one of them", p.family, related)
 	case len(s.running) >= maxRequests:
 		var holders []string
 		for _, h := range s.searchers() {
 			holders = append(holders, fmt.Sprintf("%d by %s (%s)", h.Places, h.Accessor, h.Family))
 		}
-		return nil, errs.Errorf(errs.Busy, "all %d places for audit searches on this node are taken; try again, ask another node, "+
+		return nil, errs.Errorf(errs.Busy, "this node is already running its limit of %d audit searches; try again, use another node, "+
 			"or revoke one of these accessors: %s", maxRequests, strings.Join(holders, ", "))
 	}
 	s.running = append(s.running, p)

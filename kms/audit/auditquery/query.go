@@ -88,15 +88,15 @@ func parseQuery(raw string, count bool) (*query, error) {
 		for i, name := range q.By {
 			q.By[i] = fieldName(name)
 		}
-		p.require(len(q.By) <= maxBy, "by takes at most %d fields", maxBy)
+		p.require(len(q.By) <= maxBy, "the by parameter accepts at most %d fields", maxBy)
 	} else {
 		order, follow := mode(p.choice("order", string(newestFirst), string(oldestFirst))), p.flag("follow")
 		q.Mode, q.limit, q.wait = cmp.Or(order, newestFirst), cmp.Or(int(p.number("limit", maxLimit)), defaultLimit), p.duration("wait", 0, maxWait)
 		p.require(follow || !values.Has("wait"), "wait needs follow=true")
 		if follow {
 			q.Mode = following
-			p.require(order != newestFirst && q.Filter.To.IsZero(), "follow=true excludes order=newest and to")
-			p.require(!hasSeqs, "follow=true excludes from_seq and to_seq")
+			p.require(order != newestFirst && q.Filter.To.IsZero(), "follow=true can't be combined with order=newest or the to parameter")
+			p.require(!hasSeqs, "follow=true can't be combined with from_seq or to_seq")
 		}
 	}
 	if err := p.finish(); err != nil {
@@ -184,9 +184,9 @@ func (p *parameters) filter() search.Filter {
 	stem, open := strings.CutSuffix(f.Operation, "*")
 	p.require(!strings.Contains(stem, "*") && (stem == "" || open || strings.Contains(stem, "/")),
 		"operation must be a whole name such as transit/sign, or end in * as in jwt/*")
-	p.require(!strings.ContainsAny(f.Key, "*,/"), "key must be the name of one key or issuer, without a wildcard, and with its mount only if mount is not given")
+	p.require(!strings.ContainsAny(f.Key, "*,/"), "key must be the name of one key or issuer, without a wildcard; use MOUNT/NAME only if you leave out the mount parameter")
 	for name, value := range map[string]string{"who": f.Who, "accessor": f.Accessor, "application": f.Application, "operation": f.Operation, "code": f.Code} {
-		p.require(!strings.ContainsAny(value, ",|"), "%s takes one value: ask once for each, or count by it", name)
+		p.require(!strings.ContainsAny(value, ",|"), "the %s filter accepts only one value; run a separate search for each value", name)
 	}
 	return f
 }

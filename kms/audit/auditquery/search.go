@@ -106,7 +106,7 @@ func warnOfUnknownKey(c *node.Call, mount, name string) {
 		warn("nothing is mounted at %s now%s", quote(mount), otherMeaning(c, mount))
 	case name == "":
 	case mountpath.Reserved(mount):
-		warn("keys are in transit engines, and issuers in none; leave out the mount %s", mount)
+		warn("%s isn't a transit engine, so it has no keys; leave out the mount filter", mount)
 	case len(with) == 0 || mount != "" && !slices.Contains(with, mount):
 		warn("no key or issuer is named %s now%s", quote(name), otherMeaning(c, name))
 	case mount == "" && len(with) > 1:

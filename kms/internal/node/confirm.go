@@ -98,7 +98,7 @@ func (n *Node) ConfirmSecret(c *Call, kind string) error {
 		return nil
 	}
 	n.Withhold(c, errs.OutcomeUnknown)
-	return errs.Errorf(errs.OutcomeUnknown, "the %s was created but is withheld (%s), so nobody has it; the audit log names it under this request's id", kind, errs.Code(err))
+	return errs.Errorf(errs.OutcomeUnknown, "the %s was created but is withheld (%s), so nobody received it; to find it, search the audit log for this request's ID", kind, errs.Code(err))
 }
 
 // leaseWaitTimeout is how long ConfirmWaiting waits for a lease.

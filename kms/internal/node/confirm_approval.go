@@ -16,7 +16,7 @@ func (c *Call) SignsUnder(k *keystate.Key, request *approval.Request) {
 func (c *Call) stillApproved(v *replica.View) error {
 	switch {
 	case c.approval != nil && !v.Approvals.Request(c.approval.Ref).Approved(max(c.Now(), v.Time)):
-		return errs.Errorf(errs.ApprovalRequired, "the approval ended during the request, so no signature was returned")
+		return errs.Errorf(errs.ApprovalRequired, "the approval expired or was withdrawn during the request, so no signature was returned")
 	case c.approval == nil && c.signer != nil && v.Approvals.Rule(c.signer.Mount, c.signer.Name) != nil:
 		return errs.Errorf(errs.ApprovalRequired,
 			"the key %s got an approval rule during the request, so no signature was returned", c.signer.Name)

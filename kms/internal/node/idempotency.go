@@ -30,7 +30,7 @@ const sessionOnceLevel = 7
 // and errs.IdempotencySpent if the original request created a token.
 func (c *Call) Idempotent(key string, request ...[]byte) error {
 	if len(key) == 0 || len(key) > maxIdempotencyKey {
-		return errs.Errorf(errs.BadRequest, "an idempotency key has 1 to %d characters", maxIdempotencyKey)
+		return errs.Errorf(errs.BadRequest, "an idempotency key must have 1 to %d characters", maxIdempotencyKey)
 	}
 	for i := range len(key) {
 		if key[i] < ' ' || key[i] > '~' {

@@ -71,7 +71,7 @@ func (l *keyLocks) lock(ctx context.Context, id string) (unlock func(), err erro
 		return func() { l.leave(id, k, true) }, nil
 	case <-ctx.Done():
 		l.leave(id, k, false)
-		return nil, errs.Errorf(errs.Busy, "other requests are changing this; nothing was done, try again")
+		return nil, errs.Errorf(errs.Busy, "other requests are changing the same object, so this one had no effect; try again")
 	}
 }
 

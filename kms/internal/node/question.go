@@ -92,7 +92,7 @@ func (q *Question[Q, A]) Ask(ctx context.Context, to string, in Q) (out A, why s
 	case code == wire.AuditNodeSealed || code == wire.AuditNodeUnavailable:
 		return none, code
 	}
-	q.node.Log.Warn("a node could not answer", "question", q.op, "node", to, "error", err)
+	q.node.Log.Warn("a query to another node failed", "question", q.op, "node", to, "error", err)
 	return none, wire.AuditNodeFailed
 }
 

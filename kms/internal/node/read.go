@@ -54,7 +54,7 @@ func (c *Call) unknownIfSpent(failure error) error {
 		return failure
 	}
 	return errs.Errorf(errs.OutcomeUnknown,
-		"the token was used up, but the result is withheld (%s); do not accept the token", errs.Code(failure))
+		"the single-use token was used up, but Signet can't return the verification result (%s); do not accept the token", errs.Code(failure))
 }
 
 // NoteCompromised makes Finish name v in the audit record, if v was ever marked compromised.

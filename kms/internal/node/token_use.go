@@ -76,7 +76,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*auth
 	after, ok := done.Result.(*authstate.Token)
 	if err == nil && !ok {
 		// The command was applied but its result is unavailable.
-		err = errs.Errorf(errs.OutcomeUnknown, "a use of the token was consumed and the remaining count is unknown; the request was not served")
+		err = errs.Errorf(errs.OutcomeUnknown, "the request wasn't handled, but it consumed one of the token's uses; the number of remaining uses is unknown")
 	}
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
 	if err == nil {

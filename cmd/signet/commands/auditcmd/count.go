@@ -32,7 +32,7 @@ and exits with 5. Requires read and sudo on sys/audit/count.`,
 	return action(c, cmd, addFilters(cmd), func(ctx context.Context, r *run) error {
 		every, timed := parseAge(*width)
 		if *width != "" && !timed {
-			return cli.Usage(cmd, "--every is a duration such as 10m, 1h, 1d or 1w")
+			return cli.Usage(cmd, "--every must be a duration such as 10m, 1h, 1d or 1w")
 		}
 		if tooLong(strings.Join(*by, ",")) {
 			return cli.Usage(cmd, fmt.Sprintf("--by takes at most %d bytes", maxText))

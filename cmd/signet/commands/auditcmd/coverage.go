@@ -14,18 +14,18 @@ import (
 func problemsOf(n wire.AuditNode) (problems []string) {
 	if !n.Answered {
 		reason := map[string]string{
-			wire.AuditNodeRemoved:  "it was removed from the cluster; read its files, or use --skip-removed",
-			wire.AuditNodeReplaced: "its log was replaced meanwhile; ask again",
+			wire.AuditNodeRemoved:  "it was removed from the cluster; read its audit files directly, or use --skip-removed",
+			wire.AuditNodeReplaced: "its log was replaced during the search; run the command again",
 			wire.AuditNodeFailed:   "its search failed; see the server log of the node that you asked",
 		}[n.Why]
-		problems = append(problems, fmt.Sprintf("node %s did not answer: %s", n.Node, cmp.Or(reason, verdict.Why(n.Why))))
+		problems = append(problems, fmt.Sprintf("node %s did not respond: %s", n.Node, cmp.Or(reason, verdict.Why(n.Why))))
 	}
 	for _, g := range n.Gaps {
 		remedy := "look for them in a sink or a backup, and see docs/audit-search.md#is-anything-missing"
 		if g.Cause == "pruned" {
-			remedy = "ask for a time after " + cli.Cell(n.Oldest)
+			remedy = "use --since with a time after " + cli.Cell(n.Oldest)
 		} else if g.Exact {
-			remedy = "ask for other times, or " + remedy
+			remedy = "search a different period, or " + remedy
 		}
 		problems = append(problems, fmt.Sprintf("node %s: records %d to %d are %s%s; %s", n.Node, g.From, g.To, g.Cause, timesOf(g), remedy))
 	}
@@ -58,10 +58,10 @@ func (r *run) noteProblems(n wire.AuditNode) {
 // overflowOf names the requests that a count left out.
 func overflowOf(counts wire.AuditCounts) (caveats []string) {
 	if counts.Unpaired > 0 {
-		caveats = append(caveats, fmt.Sprintf("up to %d writes without an outcome are not counted; ask for a shorter time", counts.Unpaired))
+		caveats = append(caveats, fmt.Sprintf("up to %d writes without an outcome are not counted; use a shorter period", counts.Unpaired))
 	}
 	if counts.Other.Requests > 0 || counts.Other.Items > 0 {
-		caveats = append(caveats, fmt.Sprintf("too many groups, so %d requests are in none; ask for a shorter time or fewer fields", counts.Other.Requests))
+		caveats = append(caveats, fmt.Sprintf("there are too many groups, so %d requests aren't listed; use a shorter period or fewer --by fields", counts.Other.Requests))
 	}
 	return caveats
 }
@@ -75,7 +75,7 @@ func (r *run) noteCaveats(caveats []string) {
 // qualify adds to c what only this command knows to be missing.
 func (r *run) qualify(c *wire.AuditCoverage) {
 	if r.hashesMiss {
-		c.Incomplete, c.Caveats = true, append(c.Caveats, "the keyed hashes miss some records of this value; the warning says which")
+		c.Incomplete, c.Caveats = true, append(c.Caveats, "the HMACs miss some records of this value; see the warning above")
 	}
 }
 
@@ -97,13 +97,13 @@ func (r *run) finish(c wire.AuditCoverage) error {
 func (r *run) noteNoMatch() {
 	r.Note("no record matches")
 	if r.filter.Who != "" {
-		r.Note("names must match whole and in their case, unlike --text; list the callers with: signet audit count --by who")
+		r.Note("--who needs the exact, case-sensitive name; list the callers with: signet audit count --by who")
 	}
 	if r.filter.Accessor != "" {
-		r.Note("--accessor finds the requests that a token made; find those about a token or a secret id with --text")
+		r.Note("--accessor finds the requests that a token made; add --descendants for its console sessions and child tokens, or use --text to find requests about a token or a secret ID")
 	}
 	if r.filter.Operation != "" || r.filter.Code != "" {
-		r.Note("an operation is not always the path, and a code is no HTTP status; list both with: signet audit count --by operation,code")
+		r.Note("--operation isn't a request path, and --code isn't an HTTP status; list the recorded values with: signet audit count --by operation,code")
 	}
 	if len(r.filter.Hashes) > 0 {
 		r.Note("a message or plaintext must match byte for byte, including a final newline; claims in audit_claims are not hashed")

@@ -63,7 +63,7 @@ func (t *textFlag) check(cmd *cobra.Command) error {
 	}
 	switch {
 	case len(t.values) > 1 && t.list == nil:
-		return cli.Usage(cmd, "--"+t.name+" is given more than once; ask once for each value")
+		return cli.Usage(cmd, "--"+t.name+" is given more than once; run a separate search for each value")
 	case len(t.values) > maxValues:
 		return cli.Usage(cmd, "--"+t.name+" is given too often; the limits are 8 for --text and 32 for --exclude")
 	case len(t.values) > 0 && slices.Contains(all, ""):
@@ -73,7 +73,7 @@ func (t *textFlag) check(cmd *cobra.Command) error {
 			"for a JWT use --jti - < FILE; for a service token use --who with the accessor from: signet token lookup")
 	case slices.ContainsFunc(all, tooLong):
 		return cli.UsageError(fmt.Sprintf("--%s takes at most %d bytes", t.name, maxText),
-			"the log holds no messages or plaintexts; find one by its keyed hash: --key NAME --value-file FILE")
+			"the audit log contains no messages or plaintexts; find one by its HMAC: --key NAME --value-file FILE")
 	}
 	return nil
 }
@@ -151,13 +151,13 @@ func (f *filterFlags) resolve(c *cli.Env, cmd *cobra.Command) (out client.AuditF
 	if f.version != "" {
 		n, err := strconv.ParseUint(strings.TrimPrefix(f.version, "v"), 10, 32)
 		if out.KeyVersion = uint32(n); err != nil || n == 0 {
-			return out, cli.Usage(cmd, "--key-version is a number, from 1")
+			return out, cli.Usage(cmd, "--key-version must be a number of at least 1")
 		}
 	}
 	if f.seqs != "" {
 		var ok bool
 		if out.FromSeq, out.ToSeq, ok = parseSeqs(f.seqs); !ok {
-			return out, cli.Usage(cmd, "--seq is a number from 1, or a range such as 100-140")
+			return out, cli.Usage(cmd, "--seq must be a number of at least 1, or a range such as 100-140")
 		}
 	}
 	if out.JTI == "-" {
@@ -181,7 +181,7 @@ func (f *filterFlags) conflict(cmd *cobra.Command) string {
 	notHash := func(h string) bool { return !strings.HasPrefix(h, "hmac-sha256:") }
 	switch {
 	case cmd.Flags().Changed("hash") && len(hashes) == 0 || slices.ContainsFunc(hashes, notHash):
-		return "--hash begins with hmac-sha256:; to find a value, use --value-file"
+		return "--hash must begin with hmac-sha256:; to find a value, use --value-file"
 	case len(hashes) > maxValues || len(f.filter.Nodes) > maxValues || slices.ContainsFunc(slices.Concat(hashes, f.filter.Nodes), tooLong):
 		return fmt.Sprintf("--hash and --node take at most %d values of %d bytes", maxValues, maxText)
 	case cmd.Flags().Changed("node") && len(f.filter.Nodes) == 0:

@@ -36,7 +36,7 @@ missing at the end. Requires read and sudo on sys/audit/search.`,
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case *lines < 0 || *lines > maxTailLines:
-			return cli.UsageError(fmt.Sprintf("--lines is 0 to %d", maxTailLines), "for more, use: signet audit search --oldest-first --limit 0")
+			return cli.UsageError(fmt.Sprintf("--lines must be from 0 to %d", maxTailLines), "for more, use: signet audit search --oldest-first --limit 0")
 		case *follow && cmd.Flags().Changed("until"):
 			return cli.Usage(cmd, "--follow cannot be combined with --until")
 		}
@@ -74,7 +74,7 @@ func (r *run) follow(ctx context.Context, printer *recordPrinter, s searched) er
 		switch {
 		case err == nil:
 			if failing {
-				r.Note("following again")
+				r.Note("reconnected; following again")
 			}
 			r.noteChanges(last.Nodes, page.Nodes)
 			r.noteCaveats(slices.DeleteFunc(slices.Clone(page.Caveats), func(text string) bool { return slices.Contains(last.Caveats, text) }))
@@ -115,7 +115,7 @@ func (r *run) noteChanges(before, now []wire.AuditNode) {
 	}
 	for _, n := range now {
 		if n.Answered && why[n.Node] != "" {
-			r.Note("node " + cli.Printable(n.Node) + " answers again")
+			r.Note("node " + cli.Printable(n.Node) + " is responding again")
 		}
 		if n.Answered || n.Why != why[n.Node] {
 			r.noteProblems(n)

@@ -26,7 +26,7 @@ func timeRange(since, until string, now time.Time) (from, to time.Time, err erro
 	case from.After(now):
 		err = cli.UsageError("--since is in the future", "times without an offset are UTC, and it is now "+cli.Cell(now))
 	case !to.IsZero() && !from.Before(to):
-		err = cli.UsageError("--since must be earlier than --until", "the week before last is --since 2w --until 1w")
+		err = cli.UsageError("--since must be earlier than --until", "for example, to search the week before last, use --since 2w --until 1w")
 	}
 	return from, to, err
 }

@@ -25,7 +25,7 @@ func readJTI(c *cli.Env) (string, error) {
 
 // jtiOf returns the jti of a saved JWT. The signature does not matter for a search.
 func jtiOf(text string) (string, error) {
-	const byHash = "find it by its keyed hash: --key ISSUER --value-file FILE"
+	const byHash = "find it by its HMAC: --key ISSUER --value-file FILE"
 	parts := strings.Split(savedtext.JWT(text), ".")
 	if parts[0] == "sgo" {
 		return "", cli.UsageError("the token is opaque, so its jti cannot be read", byHash)
@@ -37,7 +37,7 @@ func jtiOf(text string) (string, error) {
 		JTI string `json:"jti"`
 	}
 	if len(parts) != 3 {
-		return "", cli.UsageError("stdin does not hold one JWT", "give an id as --jti ID; for a service token use --who ACCESSOR")
+		return "", cli.UsageError("stdin must contain exactly one JWT", "pass a JWT's ID as --jti ID; for a service token use --who ACCESSOR")
 	}
 	payload, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(parts[1], "="))
 	if err != nil || json.Unmarshal(payload, &claims) != nil || claims.JTI == "" {
