@@ -1,5 +1,5 @@
 // Package settings reads the facts that a request or response type declares about its fields. The OpenAPI document,
-// apply, the CLI's write commands, and the console's forms all get them from here.
+// apply, the CLI's write commands, the console's forms, and the audit records of changes all get them from here.
 //
 // It enforces nothing. Services validate their own input. Some take their defaults from the tags, and a test
 // compares the defaults of the others with them.
@@ -22,6 +22,7 @@
 //	compat    The field exists only for Vault's clients. It is an older name, is ignored, or accepts only one value.
 //	fixed     The setting can't change after the object is created.
 //	zero      An explicit 0, "", or [] is a value of its own. Otherwise it means the same as an absent field.
+//	hmac      The audit log contains only an HMAC of the value, or of each value of a map. A wire.Secret needs no tag.
 //
 // The widens tag says which changes may allow more than before. Without the tag, every change counts as widening, so
 // forgetting it is safe. Defaults are filled in before values are compared. The tag starts with one of these rules:

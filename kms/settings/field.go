@@ -19,6 +19,7 @@ type Field struct {
 	Default                       string
 	Enum                          []string
 	Required, Compat, Fixed, Zero bool
+	HMAC                          bool
 	Widens                        string
 
 	key string // of the description
@@ -64,7 +65,13 @@ func collect(t reflect.Type, index []int, omittable bool) (fields []Field) {
 func (f *Field) readTags(tag reflect.StructTag) error {
 	f.Default, f.Widens = tag.Get("default"), tag.Get("widens")
 	f.Enum = slices.Collect(strings.FieldsSeq(tag.Get("enum")))
-	flags := map[string]*bool{"required": &f.Required, "compat": &f.Compat, "fixed": &f.Fixed, "zero": &f.Zero}
+	flags := map[string]*bool{
+		"required": &f.Required,
+		"compat":   &f.Compat,
+		"fixed":    &f.Fixed,
+		"zero":     &f.Zero,
+		"hmac":     &f.HMAC,
+	}
 	for word := range strings.FieldsSeq(tag.Get("api")) {
 		if flags[word] == nil {
 			return fmt.Errorf("the api tag has the unknown word %q", word)

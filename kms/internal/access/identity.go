@@ -45,6 +45,23 @@ func LoginIdentity(v *replica.View, t *authstate.Token) (approval.Identity, erro
 	return id, nil
 }
 
+// RoleOf returns the label of the role that issued t or its nearest ancestor with a role, or "". The creator of a
+// token can't choose it, because metadata counts only for a token from a login.
+func RoleOf(v *replica.View, t *authstate.Token) string {
+	for ; t != nil; t = v.Token(t.Parent) {
+		if t.Role != "" {
+			return "token/" + t.Role
+		}
+		if m := t.LoginMount(v.Mounts()); m != nil {
+			return v.Mounts().Label(m.UUID, t.Meta[authstate.LoginRole])
+		}
+		if len(t.Parent) == 0 {
+			break
+		}
+	}
+	return ""
+}
+
 // loginToken returns the oldest ancestor of t, or nil if that token is gone.
 func loginToken(v *replica.View, t *authstate.Token) *authstate.Token {
 	for t != nil && len(t.Parent) != 0 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 )
@@ -59,8 +60,7 @@ type Admission struct {
 	gate       *Gate
 	pass       *pass.Pass
 	further    map[Right]*pass.Pass // passes for Request.Further; nil if it was empty
-	identity   map[string]string    // Caller.Identity
-	loginName  string               // Caller.LoginName
+	caller     policy.Caller
 	started    time.Time
 	intent     bool
 	deferAudit bool
@@ -76,7 +76,7 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 		return nil, err
 	}
 	a := &Admission{
-		gate: g, identity: r.Caller.Identity, loginName: r.Caller.LoginName, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source,
+		gate: g, caller: *r.Caller, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source,
 	}
 	a.Record = audit.Record{
 		Type: audit.TypeRequest, RequestID: r.RequestID, Operation: r.Operation, Method: r.Method, Path: r.Path,
@@ -157,20 +157,22 @@ func (a *Admission) Close(outcome, code string) error {
 
 // complete makes the record ready to be written. The identity comes last, since an operation may replace Fields.
 func (a *Admission) complete() {
-	a.Record.Fields = WithLogin(a.Record.Fields, a.identity, a.loginName)
+	a.Record.Fields = WithCaller(a.Record.Fields, &a.caller)
 	scrub(&a.Record)
 }
 
-// WithLogin is WithIdentity for a token that may descend from the login. It also adds the display name of
-// the login's token as "login", unless that name is empty.
-func WithLogin(fields, metadata map[string]string, name string) map[string]string {
-	if name != "" {
-		if fields == nil {
-			fields = make(map[string]string, len(metadata)+1)
-		}
-		fields["login"] = name
+// WithCaller adds the caller's role, and the name and metadata of its login, to a record's fields, which may be nil.
+func WithCaller(fields map[string]string, c *policy.Caller) map[string]string {
+	if fields == nil && (c.Role != "" || c.LoginName != "") {
+		fields = map[string]string{}
 	}
-	return WithIdentity(fields, metadata)
+	if c.Role != "" {
+		fields[wire.AuditCallerRole] = Scrub(c.Role)
+	}
+	if c.LoginName != "" {
+		fields["login"] = c.LoginName
+	}
+	return WithIdentity(fields, c.Identity)
 }
 
 // WithIdentity adds the metadata of an external login to a record's fields, which may be nil, as "metadata.KEY".
@@ -215,6 +217,11 @@ func (a *Admission) append() error {
 
 // Hash returns the keyed hash that represents a sensitive value in the audit log.
 func (g *Gate) Hash(d audit.Domain, b []byte) string { return g.log.Hash(d, b) }
+
+// HashSetting returns the HMAC that represents the value of one object's setting.
+func (a *Admission) HashSetting(object, name, value string) string {
+	return a.gate.Hash(audit.Domain{Kind: hashSetting, Key: object, Name: name}, []byte(value))
+}
 
 // Note sets a field of the request's audit record.
 func (a *Admission) Note(name, value string) {

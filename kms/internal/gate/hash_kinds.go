@@ -38,4 +38,7 @@ const (
 	// contents requires permission to write the policy or profile.
 	HashPolicy  = "policy"
 	HashProfile = "profile"
+
+	// The values of settings, such as role IDs, match only for the same object and setting.
+	hashSetting = "setting"
 )

@@ -143,6 +143,9 @@ func scrub(r *audit.Record) {
 		if name == wire.AuditApprovalDigest || name == ApprovalDigests {
 			continue // the server formats these, and a long digest would be mistaken for a share in hex
 		}
+		if name == wire.AuditSettings || name == wire.AuditPrevious {
+			continue // package changes scrubs each value, which keeps the JSON intact
+		}
 		if hidden && value != "" && strings.Contains(path, value) {
 			r.Fields[name] = redacted
 		}

@@ -180,6 +180,7 @@ func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Calle
 	return policy.Caller{
 		Root: t.Root(), HasToken: true, Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: metadata, LoginName: loginName,
 		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
+		Role: access.RoleOf(v, t),
 	}
 }
 

@@ -40,6 +40,7 @@
 //   - Wait for CPU time before expensive work: [Call.CPU], [Call.PaceBatch], [Call.ReleaseCPU],
 //     [Call.MustFinish], [Call.KeepWaiting], [Node.AcquireKeygen].
 //   - Audit a sensitive value: [Node.Hash]; the use of a compromised key: [Call.NoteCompromised].
+//   - Audit the settings of an object that grants access: changes.Note.
 //   - Make or find a token: [Node.NewBatchToken], [Node.LookupToken].
 //   - List objects with their descriptions: [Node.ListDetails], [Listing].
 //   - Inspect the request: [Call.Now], [Call.LastUse], [Origin.Source].

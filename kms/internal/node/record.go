@@ -45,14 +45,14 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 		}
 		if c != nil && c.refusedToken != nil { // the refused token may be stolen, so record its owner
 			rec.Accessor, rec.DisplayName, rec.Application = c.refusedToken.Accessor, c.refusedToken.DisplayName, c.refusedToken.Application
-			metadata, loginName := identityOf(c.View, c.refusedToken)
-			rec.Fields = gate.WithLogin(rec.Fields, metadata, loginName)
+			owner := callerWith(c.View, c.refusedToken, c.Remote)
+			rec.Fields = gate.WithCaller(rec.Fields, &owner)
 		}
 		n.Audit.Refuse(rec, sourceOf(o.Remote))
 		return
 	}
 	rec.Accessor, rec.DisplayName, rec.Policies, rec.Application = c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Policies, c.Caller.Application
-	rec.Fields = gate.WithLogin(nil, c.Caller.Identity, c.Caller.LoginName)
+	rec.Fields = gate.WithCaller(nil, &c.Caller)
 	if c.Caller.Public {
 		n.Audit.Refuse(rec, c.anonymousSource())
 		return
@@ -91,6 +91,7 @@ func (n *Node) Withhold(c *Call, err error) {
 		Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
 		Operation: n.authOperation(c.Path), Outcome: audit.OutcomeWithheld, Code: errs.Code(err),
+		Fields: gate.WithCaller(nil, &c.Caller),
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -56,6 +57,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*auth
 		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
 		Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
 		Application: t.Application, Policies: t.Policies, Remote: c.Remote, Proposal: hex.EncodeToString(id),
+		Fields: gate.WithCaller(nil, &c.Caller),
 	}
 	intent := rec
 	if err := n.Audit.Append(&intent); err != nil {
@@ -80,7 +82,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*auth
 	}
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
 	if err == nil {
-		rec.Fields = map[string]string{"uses_left": fmt.Sprint(after.Uses)}
+		rec.Fields = gate.WithCaller(map[string]string{"uses_left": fmt.Sprint(after.Uses)}, &c.Caller)
 	}
 	n.Audit.AppendLate(&rec)
 	if err != nil {

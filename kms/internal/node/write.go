@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -80,6 +81,7 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 		// Commit a no-op to store the idempotency key. Without the key, a retry would run again and
 		// could undo another caller's later change.
 		cmd = &clusterstate.Tick{}
+		a.Note(wire.AuditUnchanged, "true")
 	}
 	id := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
