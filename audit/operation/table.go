@@ -242,6 +242,7 @@ var table = []Op{
 
 	// The audit log and alarms.
 	{Name: "sys/audit/search", Kind: Read, Words: "search this log"},
+	{Name: "sys/audit/history", Kind: Read, Words: "read the history of an object"},
 	{Name: "sys/audit/count", Kind: Read, Words: "count records of this log"},
 	{Name: "sys/audit/inventory", Kind: Read, Words: "list keys and root tokens for a report"},
 	{Name: "audit/question", Kind: Read, Words: "search this log"},

@@ -18,6 +18,8 @@ func columnOf(name string) column {
 	}
 	return map[string]column{
 		"who":          func(r *audit.Record, _ *event) string { return cmp.Or(r.Application, r.DisplayName, r.Accessor) },
+		"caller":       func(r *audit.Record, _ *event) string { return callerOf(r) },
+		"role":         func(r *audit.Record, _ *event) string { return roleOf(r) },
 		"accessor":     func(r *audit.Record, _ *event) string { return r.Accessor },
 		"display_name": func(r *audit.Record, _ *event) string { return r.DisplayName },
 		"application":  func(r *audit.Record, _ *event) string { return r.Application },

@@ -80,7 +80,7 @@ type Counts struct {
 func Fields() []string {
 	return []string{
 		"who", "accessor", "display_name", "application", "policies", "address", "node", "type", "operation", "path", "mount",
-		"key", "key_version", "kid", "issuer", "profile", "outcome", "code",
+		"key", "key_version", "kid", "issuer", "profile", "outcome", "code", "caller", "role",
 	}
 }
 

@@ -40,6 +40,16 @@ type Filter struct {
 	TraceID       string `json:"trace_id,omitempty"`
 	CorrelationID string `json:"correlation_id,omitempty"`
 
+	// Role is MOUNT/NAME, or a name on any mount. It matches the role's logins and the requests of its tokens.
+	Role string `json:"role,omitempty"`
+
+	// Accessors matches the requests of any of these tokens.
+	Accessors []string `json:"accessors,omitempty"`
+
+	// Operations matches the records with any of these operations. Each maps to a text that the record's path must
+	// contain, in any case, or to "".
+	Operations map[string]string `json:"operations,omitempty"`
+
 	// WhoRoles are roles, as in Fields["role"], whose logins also meet Who. A login has no caller yet.
 	WhoRoles []string `json:"who_roles,omitempty"`
 

@@ -46,11 +46,12 @@ func eventOf(r *audit.Record) event {
 // matcher applies a valid Filter.
 type matcher struct {
 	Filter
-	network  netip.Prefix
-	token    string   // the display name of a token that was named Who
-	lowered  []string // Texts in lower case
-	excluded []*matcher
-	doubts   []string // of the events that were left out
+	network   netip.Prefix
+	token     string   // the display name of a token that was named Who
+	lowered   []string // Texts in lower case
+	accessors map[string]bool
+	excluded  []*matcher
+	doubts    []string // of the events that were left out
 
 	// The result for the current batch.
 	events  []event
@@ -60,6 +61,10 @@ type matcher struct {
 func newMatcher(f Filter) *matcher {
 	network, _ := parseNetwork(f.Address)
 	m := &matcher{Filter: f, network: network, token: tokenName(f.Who)}
+	m.accessors = make(map[string]bool, len(f.Accessors))
+	for _, accessor := range f.Accessors {
+		m.accessors[accessor] = true
+	}
 	for _, text := range f.Texts {
 		m.lowered = append(m.lowered, strings.ToLower(text))
 	}
@@ -99,6 +104,8 @@ func (m *matcher) terms() (all [][]audit.Term) {
 		hashes = append(hashes, audit.Term{Value: h})
 	}
 	anyOf(hashes...)
+	anyOf(termsOf("accessor", m.Accessors)...)
+	anyOf(termsOf("operation", slices.Sorted(maps.Keys(m.Operations)))...)
 	if m.MayHaveKID != nil { // also all records that can name a version without its kid
 		ofType := func(name string) audit.Term { return audit.Term{Field: "type", Value: name} }
 		anyOf(audit.Term{Value: m.KID}, ofType(audit.TypeChunk), ofType(audit.TypeIntent), ofType(audit.TypeOutcome),
@@ -126,6 +133,17 @@ func (m *matcher) terms() (all [][]audit.Term) {
 	}
 	anyOf(outcome...)
 	return all
+}
+
+// termsOf returns a term for each of a field's values, or none if reading everything is faster.
+func termsOf(field string, values []string) (terms []audit.Term) {
+	if len(values) > maxLookups {
+		return nil
+	}
+	for _, value := range values {
+		terms = append(terms, audit.Term{Field: field, Value: value})
+	}
+	return terms
 }
 
 // operationTerm returns the term for an OperationName. The line of a refused request has only its
@@ -203,6 +221,7 @@ func is[T comparable](wanted, value T) bool {
 func (m *matcher) matchesRequest(r *audit.Record) bool {
 	return is(m.RequestID, r.RequestID) && is(m.Accessor, r.Accessor) && is(m.Application, r.Application) &&
 		m.matchesWho(r) && m.matchesOperation(r) && m.matchesMount(r) && m.matchesTrace(r) &&
+		m.matchesRole(r) && m.matchesOperations(r) && (len(m.accessors) == 0 || m.accessors[r.Accessor]) &&
 		(m.From.IsZero() || !r.Time.Before(m.From)) && (m.To.IsZero() || r.Time.Before(m.To)) &&
 		(m.Address == "" || m.network.Contains(r.Address())) &&
 		(m.Kind == "" || hasKind(r, m.Kind)) && !(m.SkipReads && isRoutine(r))
@@ -210,6 +229,14 @@ func (m *matcher) matchesRequest(r *audit.Record) bool {
 
 func (m *matcher) matchesTrace(r *audit.Record) bool {
 	return is(m.TraceID, r.Fields[audit.FieldTraceID]) && is(m.CorrelationID, r.Fields[audit.FieldCorrelationID])
+}
+
+func (m *matcher) matchesOperations(r *audit.Record) bool {
+	if len(m.Operations) == 0 {
+		return true
+	}
+	text, listed := m.Operations[r.Operation]
+	return listed && strings.Contains(strings.ToLower(r.Path), strings.ToLower(text))
 }
 
 func (m *matcher) matchesWho(r *audit.Record) bool {

@@ -19,7 +19,7 @@ import (
 
 // totalsVersion is part of each file's HMAC, so the files of any other version are rebuilt. Raise it if the
 // format changes, or if a record gets another shape, subject, or events.
-const totalsVersion = "2"
+const totalsVersion = "3"
 
 const (
 	blockSuffix    = ".totals"

@@ -24,7 +24,7 @@ const (
 )
 
 // callerFields are the entries of Record.Fields that are kept along with the caller. It is read-only.
-var callerFields = [...]string{"role", "new_policies", "approval.requester", "approval.approvers"}
+var callerFields = [...]string{"role", "new_policies", "approval.requester", "approval.approvers", "caller_role"}
 
 // detailOf returns the least detail that can answer q. It reports false if only the records can.
 // A count by node always reads the records, because operators use it to check that all of them are readable.
@@ -34,7 +34,7 @@ func detailOf(q *CountQuery) (d detail, ok bool) {
 		case "outcome", "code", "operation", "mount", "type", "fields.encrypted_key":
 		case "key", "issuer", "profile":
 			d |= withKey
-		case "who", "application", "display_name":
+		case "who", "caller", "role", "application", "display_name":
 			d |= withCaller
 		default:
 			if field, ok := strings.CutPrefix(name, "fields."); !ok || !slices.Contains(callerFields[:], field) {
@@ -48,6 +48,7 @@ func detailOf(q *CountQuery) (d detail, ok bool) {
 		supported := Filter{
 			Kind: f.Kind, Outcome: f.Outcome, Operation: f.Operation, Mount: f.Mount, SkipReads: f.SkipReads,
 			Key: f.Key, Application: f.Application, Exclude: f.Exclude, FromSeq: f.FromSeq, ToSeq: f.ToSeq,
+			Role: f.Role,
 		}
 		if i == 0 {
 			supported.From, supported.To = f.From, f.To
@@ -58,7 +59,7 @@ func detailOf(q *CountQuery) (d detail, ok bool) {
 		if f.Key != "" {
 			d |= withKey
 		}
-		if f.Application != "" {
+		if f.Application != "" || f.Role != "" {
 			d |= withCaller
 		}
 	}

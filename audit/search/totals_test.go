@@ -522,7 +522,7 @@ func TestTotalsVersion(t *testing.T) {
 		b.addBatch(batch)
 		hash.Write(b.tables[withKey|withCaller].encode())
 	}
-	if got := fmt.Sprintf("%s %.8x", totalsVersion, hash.Sum(nil)); got != "2 a1dff2039c469376" {
+	if got := fmt.Sprintf("%s %.8x", totalsVersion, hash.Sum(nil)); got != "3 4d275906679d828a" {
 		t.Errorf("got %q; unless only the test's records changed, raise totalsVersion before you update this test", got)
 	}
 }

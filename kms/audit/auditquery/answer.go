@@ -52,7 +52,9 @@ type question struct {
 	DisplayName string `json:"display_name"`
 	Application string `json:"application"`
 
-	Trace *audit.Trace `json:"trace,omitzero"` // release 0.6.0 rejects a question that has one
+	// Release 0.6.0 rejects a question that has either of these.
+	Trace *audit.Trace `json:"trace,omitzero"`
+	Role  string       `json:"role,omitzero"`
 }
 
 // answer is one node's page. Its JSON is part of the peer protocol.
@@ -113,11 +115,16 @@ func (s *Service) record(q *question) error {
 	if repeated && q.Terms.Mode == following {
 		return nil
 	}
+
+	fields := map[string]string{"asked_by": q.From, "mode": string(q.Terms.Mode), "question": q.Terms.String()}
+	if q.Role != "" {
+		fields[wire.AuditCallerRole] = q.Role
+	}
 	err := s.node.Audit.Append(&audit.Record{
 		Type: audit.TypeNode, Operation: operationQuestion, Outcome: audit.OutcomeOK,
 		RequestID: q.RequestID, Trace: q.Trace,
 		Remote: q.Remote, Accessor: q.Accessor, DisplayName: q.DisplayName, Application: q.Application,
-		Fields: map[string]string{"asked_by": q.From, "mode": string(q.Terms.Mode), "question": q.Terms.String()},
+		Fields: fields,
 	})
 	if err == nil && q.Terms.Mode == following {
 		s.mu.Lock()

@@ -195,6 +195,7 @@ func mayHaveKID(st *state.State, kid string) func(string, uint32) bool {
 
 // caveatsOfPage returns the caveats of a page whose parts have advanced. more is set if another follows.
 func (f *fanout) caveatsOfPage(more bool) (texts []string) {
+	texts = slices.Clone(f.lacks)
 	for _, c := range f.caveats {
 		keeps := func(p *part) bool { return p.Oldest.Before(c.until) }
 		reaches := func(p *part) bool {

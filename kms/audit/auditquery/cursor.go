@@ -19,6 +19,8 @@ type cursor struct {
 	Began time.Time            `json:"b"`
 	Lost  bool                 `json:"l,omitzero"` // a page passed a gap, had a caveat or had too many groups
 	Nodes map[string]*position `json:"n"`          // node id → position
+
+	History historyCursor `json:"h,omitzero"`
 }
 
 // position is the state of a search on one node. The seqs between After and Before are left.

@@ -24,6 +24,7 @@ type fanout struct {
 	parts   []*part       // sorted by node id
 	filter  search.Filter // the query's, with the key version that has its kid
 	caveats []caveat      // those that the state gives
+	lacks   []string      // caveats that apply to every page, whatever its times
 	doubts  []string      // of all rounds of the request
 }
 
@@ -129,8 +130,12 @@ func (f *fanout) questionFor(p *part) *question {
 	}
 	if p.id == f.service.self || c.View.Membership.Level >= stored.Release07Level {
 		q.Trace = c.Trace
+		q.Role = c.Caller.Role
 	}
 	q.Terms.Filter = f.filter
+	if len(q.Terms.By) > 0 && c.View.Membership.Level < stored.Release07Level {
+		q.Terms.By = columnsOfOlderNodes(q.Terms.By)
+	}
 	if p.ByTime && q.Terms.Filter.From.Before(f.cursor.Began) {
 		q.Terms.Filter.From = f.cursor.Began
 	}
@@ -154,6 +159,41 @@ func (f *fanout) advance() (out wire.AuditCoverage) {
 	}
 	if more {
 		out.Next = f.cursor.String()
+		out.Progress = f.progress(wire.AuditStepRecords)
 	}
 	return out
+}
+
+// progress adds up how much of each log is behind the cursor.
+func (f *fanout) progress(step string) wire.AuditProgress {
+	out := wire.AuditProgress{Step: step}
+	for _, p := range f.parts {
+		pruned := max(p.FirstSeq, 1) - 1
+		if p.Why != "" || p.LastSeq <= pruned {
+			continue
+		}
+
+		total := p.LastSeq - pruned
+		var left uint64
+		if next := max(p.After, pruned) + 1; !p.Done && p.Before > next {
+			left = min(p.Before-next, total)
+		}
+		out.Total += total
+		out.Done += total - left
+	}
+	return out
+}
+
+// columnsOfOlderNodes replaces the columns that release 0.6.0 rejects with the closest ones that it has.
+func columnsOfOlderNodes(by []string) []string {
+	by = slices.Clone(by)
+	for i, name := range by {
+		switch name {
+		case "caller":
+			by[i] = "who"
+		case "role":
+			by[i] = "fields." + wire.AuditCallerRole
+		}
+	}
+	return by
 }

@@ -22,6 +22,14 @@ type parameters struct {
 	err    error
 }
 
+func parseParameters(raw string) (*parameters, error) {
+	values, err := url.ParseQuery(raw)
+	if err != nil {
+		return nil, badRequest("the query string is malformed: percent-encode its values")
+	}
+	return &parameters{values: values}, nil
+}
+
 func (p *parameters) require(ok bool, format string, args ...any) {
 	if !ok && p.err == nil {
 		p.err = badRequest(format, args...)

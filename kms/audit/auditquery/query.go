@@ -42,9 +42,15 @@ type terms struct {
 	Filter  search.Filter `json:"filter"`
 	By      []string      `json:"by,omitempty"`
 	Seconds int64         `json:"every,omitzero"` // width of the time buckets
+
+	// The node that handles the request turns these into filters. The other nodes only record them.
+	DescendantsOf string  `json:"descendants_of,omitzero"` // an accessor
+	History       subject `json:"history,omitzero"`
 }
 
 func (t terms) String() string {
+	t.Filter.Accessors = nil // these two are long, and follow from DescendantsOf and History
+	t.Filter.Operations = nil
 	b, _ := json.Marshal(t) // parseQuery admits only valid UTF-8 and times that encode
 	return string(b)
 }
@@ -71,11 +77,10 @@ func badRequest(format string, args ...any) error {
 // parseQuery parses the query string of a count or a search. It refuses unknown, repeated and empty
 // parameters, because ignoring one would answer a different question.
 func parseQuery(raw string, count bool) (*query, error) {
-	values, err := url.ParseQuery(raw)
+	p, err := parseParameters(raw)
 	if err != nil {
-		return nil, badRequest("the query string is malformed: percent-encode its values")
+		return nil, err
 	}
-	p := &parameters{values: values}
 	q := &query{terms: terms{Filter: p.filter()}, after: p.raw("after"), nodes: p.list("node"), skipRemoved: p.flag("skip_removed")}
 	q.Filter.From, q.Filter.To, q.Filter.SkipReads = p.time("from"), p.time("to"), p.flag("skip_reads")
 	q.Filter.FromSeq, q.Filter.ToSeq = p.number("from_seq", math.MaxInt64), p.number("to_seq", math.MaxInt64)
@@ -92,12 +97,17 @@ func parseQuery(raw string, count bool) (*query, error) {
 	} else {
 		order, follow := mode(p.choice("order", string(newestFirst), string(oldestFirst))), p.flag("follow")
 		q.Mode, q.limit, q.wait = cmp.Or(order, newestFirst), cmp.Or(int(p.number("limit", maxLimit)), defaultLimit), p.duration("wait", 0, maxWait)
-		p.require(follow || !values.Has("wait"), "wait needs follow=true")
+		p.require(follow || !p.values.Has("wait"), "wait needs follow=true")
 		if follow {
 			q.Mode = following
 			p.require(order != newestFirst && q.Filter.To.IsZero(), "follow=true can't be combined with order=newest or the to parameter")
 			p.require(!hasSeqs, "follow=true can't be combined with from_seq or to_seq")
 		}
+	}
+	if p.flag("descendants") {
+		q.DescendantsOf = q.Filter.Accessor
+		p.require(q.DescendantsOf != "", "descendants=true needs the accessor of a token")
+		p.require(q.Mode != following, "follow=true can't be combined with descendants=true; repeat the search instead")
 	}
 	if err := p.finish(); err != nil {
 		return nil, err
@@ -121,6 +131,14 @@ func fieldName(name string) string {
 		return "address"
 	}
 	return name
+}
+
+// roleName accepts a role as a caller is shown ("role ci/deploy"), or as its path ("auth/ci/role/deploy").
+func roleName(text string) string {
+	if parts := rolePath.FindStringSubmatch(text); parts != nil {
+		return parts[1] + "/" + parts[2]
+	}
+	return cmp.Or(strings.TrimPrefix(strings.TrimPrefix(text, "role "), "auth/"), text)
 }
 
 // cutMount accepts a key that is written with its mount, as reports write it, or as the path of a request
@@ -167,6 +185,8 @@ func (p *parameters) filter() search.Filter {
 		Outcome: p.choice("outcome", audit.OutcomeOK, audit.OutcomeRefused, audit.OutcomeFailed, audit.OutcomeUnknown, audit.OutcomeWithheld),
 		Hashes:  p.list("hash"), Kind: p.choice("kind", search.Kinds()...), Texts: p.repeated("text"),
 	}
+	f.Role = roleName(p.text("role"))
+	p.require(!strings.ContainsAny(f.Role, "*,|"), "role must be the name of one role, without a wildcard")
 	f.TraceID = p.traceID("trace_id")
 	f.CorrelationID = p.correlationID("correlation_id")
 	f.Mount, f.Key = cutMount(p.text("mount"), f.Key)

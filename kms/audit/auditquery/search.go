@@ -17,6 +17,7 @@ import (
 const (
 	operationSearch   = "sys/audit/search"
 	operationCount    = "sys/audit/count"
+	operationHistory  = "sys/audit/history"
 	operationQuestion = "audit/question" // a node is about to read its log
 )
 
@@ -27,6 +28,9 @@ const followInterval = time.Second
 // requires read and sudo. Errors: errs.BadRequest, errs.RateLimited, errs.Busy.
 func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditRecords, err error) {
 	err = s.run(c, operationSearch, rawQuery, func(f *fanout) {
+		if !f.resolveDescendants(ctx, &out.AuditCoverage) {
+			return
+		}
 		for end := time.Now().Add(f.query.wait); ; {
 			changed := f.round(ctx)
 			out.Records = merge(f.parts, f.query.Mode, f.query.limit)
@@ -48,6 +52,9 @@ func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (ou
 // Count returns one page of totals. Capabilities and errors are as for Search.
 func (s *Service) Count(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditCounts, err error) {
 	err = s.run(c, operationCount, rawQuery, func(f *fanout) {
+		if !f.resolveDescendants(ctx, &out.AuditCoverage) {
+			return
+		}
 		f.round(ctx)
 		for _, p := range f.parts {
 			if p.answer != nil {
@@ -63,7 +70,7 @@ func (s *Service) Count(ctx context.Context, c *node.Call, rawQuery string) (out
 // run checks policy, parameters and limits, calls ask, and records the request.
 func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout)) error {
 	return s.node.Read(c, node.Operation{Name: operation, Need: needed}, func(a *gate.Admission) error {
-		q, err := parseQuery(rawQuery, operation == operationCount)
+		q, err := parseFor(operation, rawQuery)
 		if err != nil {
 			return err
 		}
@@ -95,6 +102,13 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		}
 		return nil
 	})
+}
+
+func parseFor(operation, rawQuery string) (*query, error) {
+	if operation == operationHistory {
+		return parseHistoryQuery(rawQuery)
+	}
+	return parseQuery(rawQuery, operation == operationCount)
 }
 
 // warnOfUnknownKey keeps a misspelled name from passing for an unused key. It is no error, because

@@ -39,7 +39,8 @@ type Service struct {
 
 	mu       sync.Mutex
 	running  []place
-	recorded []string // request ids of the latest follow questions in this node's log
+	recorded []string   // request ids of the latest follow questions in this node's log
+	lineages []*lineage // those of the latest searches for descendants, least recently used first
 }
 
 // New returns the service and registers its peer handler.
