@@ -16,7 +16,7 @@ import (
 // Commands returns the subcommands of "signet audit" that query or prove the logs, other than verify.
 func Commands(c *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
-		newSearchCommand(c), newTailCommand(c), newCountCommand(c), newReportCommand(c),
+		newSearchCommand(c), newHistoryCommand(c), newTailCommand(c), newCountCommand(c), newReportCommand(c),
 		newTrustCommand(c), newCheckpointCommand(c), newProveCommand(c), newCheckReceiptCommand(c), newAcknowledgeCommand(c),
 	}
 }
@@ -39,6 +39,8 @@ type run struct {
 	filter client.AuditFilter
 
 	hashesMiss bool // the hashes of --value-file do not find all its records
+
+	lastProgress time.Time // when the command started, or last reported its progress
 
 	// signatures is nil unless the command may be looking for a signature in --value-file.
 	signatures *valueSignatures
@@ -80,6 +82,7 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 			return err
 		}
 		r.sys = cl.Sys()
+		r.lastProgress = time.Now()
 		if err = flags.hashValue(cmd.Context(), r); err == nil {
 			if r.cannotReadSignature() {
 				r.Note("warning: " + r.signatures.unreadable + "; it matches only records of the whole file")
@@ -94,7 +97,7 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 // flagInstead returns the flag of cmd that does what people expect of another one, or "".
 func flagInstead(cmd *cobra.Command, name string) string {
 	for ours, guesses := range map[string]string{
-		"who": "user caller role client client-id display-name token-name", "key": "issuer", "text": "path policy profile grep",
+		"who": "user caller client client-id display-name token-name", "key": "issuer", "text": "path policy profile grep",
 		"remote": "ip source", "since": "from start after", "until": "to end before", "outcome": "status result", "by": "group-by",
 	} {
 		switch {
@@ -113,7 +116,7 @@ func withHint(err error) error {
 	case wire.PermissionDenied:
 		return cli.WithHints(err, `the token needs read and sudo on "sys/audit/*", and for --value-file update and sudo on "sys/audit-hash"`)
 	case wire.UnsupportedPath, wire.MethodNotAllowed:
-		return cli.WithHints(err, "this node's release cannot search the audit log: set SIGNET_ADDR to an upgraded node")
+		return cli.WithHints(err, "this node's release cannot search the audit log in this way; set SIGNET_ADDR to an upgraded node")
 	}
 	return err
 }

@@ -20,7 +20,8 @@ as one request, and the ITEMS column counts the items in batches.
 
 With --by, you can group the counts by who, accessor, display_name, application,
 policies, address, node, type, operation, path, mount, key, key_version, kid,
-issuer, profile, outcome, code, and fields.NAME.
+issuer, profile, outcome, code, role, caller, and fields.NAME. The caller is
+the same as who, except that it names the role in place of "approle".
 
 If records may be missing from the result, the command explains why on stderr
 and exits with 5. Requires read and sudo on sys/audit/count.`,
@@ -40,7 +41,7 @@ and exits with 5. Requires read and sudo on sys/audit/count.`,
 		if i := slices.Index(*by, "remote"); i >= 0 { // a node of release 0.5.0 knows only this name
 			(*by)[i] = "address"
 		}
-		counts, err := r.sys.CountAudit(ctx, r.filter, *by, every)
+		counts, err := r.sys.CountAuditWithProgress(ctx, r.filter, *by, every, r.noteProgress)
 		if err != nil {
 			return err
 		}

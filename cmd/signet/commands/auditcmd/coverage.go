@@ -99,7 +99,7 @@ func (r *run) noteNoMatch() {
 	if r.filter.Who != "" {
 		r.Note("--who needs the exact, case-sensitive name; list the callers with: signet audit count --by who")
 	}
-	if r.filter.Accessor != "" {
+	if r.filter.Accessor != "" && !r.filter.Descendants {
 		r.Note("--accessor finds the requests that a token made; add --descendants for its console sessions and child tokens, or use --text to find requests about a token or a secret ID")
 	}
 	if r.filter.Operation != "" || r.filter.Code != "" {

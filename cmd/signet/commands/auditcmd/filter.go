@@ -106,6 +106,9 @@ func addFilters(cmd *cobra.Command) *filterFlags {
 	f.text(cmd, &f.filter.Who, "who",
 		"match this `caller`: a token's name or accessor, an application, an OAuth client, or the role of a login")
 	f.text(cmd, &f.filter.Accessor, "accessor", "match the `accessor` of the caller's token")
+	cmd.Flags().BoolVar(&f.filter.Descendants, "descendants", false,
+		"with --accessor, include the token's console sessions and all tokens that descend from it, even revoked ones")
+	f.text(cmd, &f.filter.Role, "role", "match the logins and requests of this `role`, given as NAME or MOUNT/NAME")
 	f.text(cmd, &f.filter.Application, "application", "match the `name` of the caller's application")
 	f.text(cmd, &f.filter.Address, "remote", "match the caller's IP `address`, or a CIDR range")
 	f.text(cmd, &f.filter.RequestID, "request-id", "match this request `ID`")
@@ -186,6 +189,10 @@ func (f *filterFlags) conflict(cmd *cobra.Command) string {
 		return fmt.Sprintf("--hash and --node take at most %d values of %d bytes", maxValues, maxText)
 	case cmd.Flags().Changed("node") && len(f.filter.Nodes) == 0:
 		return "--node is empty; give a value or leave it out"
+	case f.filter.Descendants && f.filter.Accessor == "":
+		return "--descendants needs --accessor; get a token's accessor with: signet token lookup"
+	case f.filter.Descendants && cmd.Flags().Changed("follow"):
+		return "--follow can't be combined with --descendants; repeat the search instead"
 	case f.seqs != "" && len(f.filter.Nodes) != 1:
 		return "--seq needs exactly one --node, because each node numbers its own records"
 	case f.valueFile != "" && f.filter.Key == "":

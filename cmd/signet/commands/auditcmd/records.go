@@ -133,9 +133,21 @@ func (p *recordPrinter) row(r wire.AuditRecord, f fields) cli.Row {
 		f["outcome"] = jsontext.Value(`"ok"`)
 	}
 	return cli.Row{
-		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, cmp.Or(f.text("application"), f.text("display_name"), f.text("accessor")),
+		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, p.who(f),
 		f.text("remote"), f.text("operation"), outcomeOf(f), details(f, p.filter.JTI),
 	}
+}
+
+// who returns the caller for a table. Scripts get the display name, and find the role among the details.
+func (p *recordPrinter) who(f fields) string {
+	var more fields
+	_ = json.Unmarshal(f["fields"], &more) // many records have none
+
+	name := f.text("display_name")
+	if role := more.text(wire.AuditCallerRole); role != "" && p.ToTerminal() {
+		name = wire.AuditCaller(name, role)
+	}
+	return cmp.Or(f.text("application"), name, f.text("accessor"))
 }
 
 // outcomeOf returns the outcome for a table. A request that rejected a JWT has succeeded, but "ok"
@@ -189,7 +201,15 @@ func details(f fields, jti string) string {
 		add(claims, "sub") // see wire.SignRequest.AuditClaims
 	}
 	_ = json.Unmarshal(f["fields"], &more) // most records have none
-	add(more, slices.Sorted(maps.Keys(more))...)
+	for _, name := range slices.Sorted(maps.Keys(more)) {
+		switch name {
+		case wire.AuditSettings, wire.AuditPrevious: // too long for a table; signet audit history shows them
+		case wire.AuditCallerRole, wire.AuditUnchanged, wire.AuditIncomplete: // piped lines may grow only at the end
+		default:
+			add(more, name)
+		}
+	}
+	add(more, wire.AuditCallerRole, wire.AuditUnchanged, wire.AuditIncomplete)
 	return strings.Join(pairs, " ")
 }
 

@@ -27,6 +27,7 @@ json, each line is a record exactly as the log stores it.
 If records may be missing from the result, the command explains why on stderr
 and exits with 5. Requires read and sudo on sys/audit/search.`,
 		Example: `  signet audit search --key web --since 1h
+  signet audit search --accessor "$accessor" --descendants --kind change
   signet audit search --jti - < token.jwt
   signet audit search --who token-ci --outcome refused -o csv`,
 	}
@@ -78,6 +79,7 @@ func (r *run) search(ctx context.Context, limit int64, oldestFirst bool, use fun
 		if err := use(page.Records); err != nil || s.Next == "" {
 			return s, err
 		}
+		r.noteProgress(page.Progress)
 	}
 	return s, nil
 }

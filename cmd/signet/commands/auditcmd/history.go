@@ -1,0 +1,127 @@
+package auditcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func historyKinds() []string {
+	return []string{"policy", "role", "auth", "auth-config", "application", "client", "profile", "approval-rule"}
+}
+
+func newHistoryCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "history KIND NAME",
+		Short: "show who changed a policy, role, or other access setting, and what changed",
+		Long: `Prints an object's changes from the audit logs of all nodes, newest first. The
+object doesn't have to exist anymore. KIND and NAME are one of these:
+
+  policy NAME
+  role MOUNT/NAME          such as approle/billing, jwt/ci, or token/deploy
+  auth MOUNT               an auth method's type and token lifetimes
+  auth-config MOUNT        the provider, keys, and CRLs that it trusts
+  application NAME
+  client ISSUER/NAME
+  profile ISSUER/NAME
+  approval-rule MOUNT/KEY
+
+Without MOUNT/ or ISSUER/, the command shows every object with that name.
+
+If changes or their settings may be missing, the command explains why and exits
+with 5. Requires read and sudo on sys/audit/history.`,
+		Example: `  signet audit history policy ci
+  signet audit history role jwt/deploy --since 90d -o csv
+  signet audit history policy ci --until 1w --limit 1 --full`,
+		ValidArgs: historyKinds(),
+	}
+	var limit wire.Int
+	cmd.Flags().VarP(cli.CountFlag{To: &limit}, "limit", "n", "maximum number of changes (default: all)")
+	full := cmd.Flags().Bool("full", false, "also print the settings that didn't change")
+	flags := new(filterFlags)
+	flags.addScope(cmd)
+
+	action(c, cmd, flags, func(ctx context.Context, r *run) error {
+		query := client.AuditHistoryQuery{
+			Kind:        cmd.Flags().Arg(0),
+			Name:        cmd.Flags().Arg(1),
+			From:        r.filter.From,
+			To:          r.filter.To,
+			Nodes:       r.filter.Nodes,
+			SkipRemoved: r.filter.SkipRemoved,
+		}
+		return r.history(ctx, query, limit.Value, &historyPrinter{run: r, full: *full})
+	})
+	cmd.Args = checkHistoryArgs
+	return cmd
+}
+
+// checkHistoryArgs doesn't quote the arguments, because one may be a token.
+func checkHistoryArgs(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) != 2 || args[1] == "":
+		return cli.Usage(cmd, "specify the object's kind and name, such as: policy ci, or: profile acme/access")
+	case !slices.Contains(historyKinds(), args[0]):
+		return cli.Usage(cmd, "KIND must be one of "+strings.Join(historyKinds(), ", "))
+	case credential.MatchString(args[1]) || tooLong(args[1]):
+		return cli.UsageError("NAME must be the name of an object, not a token or a file's contents",
+			"to see what a token did, run: signet audit search --accessor ACCESSOR --descendants")
+	}
+	return nil
+}
+
+// history prints up to limit changes, or all if limit is 0. Related events, such as restores, don't count.
+func (r *run) history(ctx context.Context, query client.AuditHistoryQuery, limit int64, p *historyPrinter) error {
+	var coverage wire.AuditCoverage
+	var found, incomplete int64
+	atLimit := func() bool { return limit != 0 && found == limit }
+
+	for {
+		page, err := r.sys.AuditHistory(ctx, query)
+		if err != nil {
+			return err
+		}
+		coverage.Extend(page.AuditCoverage)
+		if err := p.begin(); err != nil {
+			return err
+		}
+
+		for _, change := range page.Changes {
+			if atLimit() {
+				break
+			}
+			if err := p.print(change); err != nil {
+				return err
+			}
+			if change.Action != wire.AuditRelated {
+				found++
+			}
+			if change.Incomplete {
+				incomplete++
+			}
+		}
+
+		if page.Next == "" || atLimit() {
+			break
+		}
+		query.After = page.Next
+		r.noteProgress(page.Progress)
+	}
+
+	if found == 0 {
+		r.Note(fmt.Sprintf("found no change to %s %q; check the name and the period", query.Kind, query.Name))
+	}
+	if incomplete > 0 {
+		coverage.Incomplete = true
+		caveat := fmt.Sprintf("the audit log lacks some or all settings for %d of these changes", incomplete)
+		coverage.Caveats = append(coverage.Caveats, caveat)
+	}
+	return r.finish(coverage)
+}
