@@ -212,6 +212,7 @@ func TestAuditExplorer(t *testing.T) {
 	p.auditSearch("ONERROR")
 	p.auditShows("1 request in", "issued a JWT by acme/access", "1 row.")
 	p.Press("Escape", "j", "Enter")
+	p.Click("Fields")
 	p.showsMarkupAsText()
 	p.Click("Exclude operation jwt/sign")
 	p.auditShows("No record matches")
@@ -269,6 +270,7 @@ func TestAuditFindsATrace(t *testing.T) {
 	p.auditShows("1 request in the whole log", "1 row.")
 	p.Press("j", "Enter")
 	p.Await("<b>7", "Signet doesn't verify them")
+	p.Click("Fields")
 	p.Until(`document.querySelector("[aria-label='Only correlation_id <b>7']")`)
 }
 

@@ -2,13 +2,13 @@
 import { Loaded, usePermitted } from "../../parts/actions.js";
 import { Button, CopyButton, Section, Segments } from "../../parts/controls.js";
 import { html, useEffect, useRef, useState } from "../../parts/html.js";
-import { Phrase } from "../../parts/phrase.js";
 import { href } from "../../parts/route.js";
-import { Text, number } from "../../parts/text.js";
+import { Text, capital } from "../../parts/text.js";
 import { links, sentence } from "../access/shared.js";
 import { checkAccess, deniedIn } from "../access/why.js";
-import { Caller, Outcome, fieldsOf, idOf, isEmptyList, sentenceOf } from "./records.js";
+import { Outcome, idOf, isEmptyList, sentenceOf, shownFieldsOf } from "./records.js";
 import { Pick } from "./search.js";
+import { Summary } from "./summary.js";
 import { alarmTexts } from "./trees.js";
 import { foundNothing } from "./words.js";
 
@@ -53,33 +53,31 @@ function Denial({ r, session }) {
 
 /** Takes the focus when it opens. Esc, j and k return it to the record's row. */
 export function Detail({ record, session, aroundLink, onPick, onClose, children }) {
-  const [view, setView] = useState("fields");
+  const [view, setView] = useState("summary");
   const element = useRef();
   useEffect(() => element.current.focus(), [idOf(record)]);
   const toRow = () => (document.querySelector("[data-row][aria-current]") ?? document.querySelector("main")).focus();
   const close = () => (toRow(), onClose());
-  const r = fieldsOf(record), { did, outcome, why } = sentenceOf(r), { seq, time, ...rest } = r;
+  const r = shownFieldsOf(record), { did, outcome, why } = sentenceOf(r), { time, ...rest } = r;
   return html`
     <div ref=${element} class="audit-detail" tabindex="-1"
       onKeyDown=${(e) => e.key === "Escape" ? close() : ["j", "k"].includes(e.key) && toRow()}>
-      <${Section} class="box" title=${html`Record ${number(seq)} of node <${Text} value=${r.node} />`}
+      <${Section} class="box" title=${html`<${Text} value=${capital(String(did))} />`}
         tools=${html`<${Button} kind="small quiet" onClick=${close}>Close<//>`}>
         ${deniedIn(r, session) && html`<${Denial} key=${idOf(record)} r=${r} session=${session} />`}
         <div class="pad stack">
-          <p><${Caller} r=${r} /> <${Phrase} value=${did} />: <${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
+          <p><${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
           ${r.operation === "alarm/raised" && alarmTexts.has(r.fields?.alarm) && html`
             <p>${alarmTexts.get(r.fields.alarm)}</p>`}
-          <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
-          ${children}
           <div class="row">
-            <a class="button small" href=${aroundLink}>Nearby records</a>
-            ${r.outcome === "refused" && !isEmptyList(r) && !foundNothing(r) && r.request_id && html`
-              <a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
-            <span class="spacer" />
-            <${Segments} label="View" options=${{ fields: "Fields", json: "JSON" }} value=${view} onChange=${setView} />
+            <${Segments} label="View" options=${{ summary: "Summary", fields: "Fields", json: "JSON" }}
+              value=${view} onChange=${setView} />
           </div>
-          ${view === "json" ? html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />` : html`
-            <dl class="facts">
+          ${view === "summary" && html`<${Summary} r=${r} />`}
+          ${view === "json" && html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />`}
+          ${view === "fields" && html`
+            <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
+            <dl class="facts audit-raw">
               ${valuesOf(rest).map(([label, value, filter]) => html`
                 <dt>${label.split(/(?<=\.)/).map((piece) => html`<${Text} value=${piece} /><wbr />`)}</dt>
                 <dd><code><${Text} value=${value} /></code>${filter && html`
@@ -87,6 +85,12 @@ export function Detail({ record, session, aroundLink, onPick, onClose, children 
             </dl>`}
           ${(r.fields?.trace_id || r.fields?.correlation_id) && html`
             <p class="small muted">The caller supplies trace and correlation IDs. Signet doesn't verify them.</p>`}
+          ${children}
+          <div class="row">
+            <a class="button small" href=${aroundLink}>Nearby records</a>
+            ${r.outcome === "refused" && !isEmptyList(r) && !foundNothing(r) && r.request_id && html`
+              <a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
+          </div>
         </div>
       <//>
     </div>`;

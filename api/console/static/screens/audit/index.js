@@ -12,6 +12,7 @@ import { dateTime, now } from "../../parts/time.js";
 import { Chart, stepFor } from "./chart.js";
 import { Detail } from "./detail.js";
 import { Save } from "./export.js";
+import { History } from "./history.js";
 import { Logs } from "./logs.js";
 import { chipsOf, commandFor, isSecret, periodForms, periodOf, queryFor, questionOf, secretRefusal, timeOf, withFilter } from "./question.js";
 import { Answer, Ranking, groupings } from "./ranking.js";
@@ -34,7 +35,11 @@ function Coverage({ pages }) {
     html` <span class=${missing ? "warn" : ""}>${asked - missing} of ${count(asked, "node")} responded.</span>`;
 }
 
-export default function Audit({ params, node, session }) {
+export default function Audit(props) {
+  return html`<${props.params.has("history") ? History : Explorer} ...${props} />`;
+}
+
+function Explorer({ params, node, session }) {
   const q = questionOf(params), time = timeOf(q), by = Object.hasOwn(groupings, q.by) ? q.by : "who";
   const [round, setRound] = useState(0);
   const [format, setFormat] = useState("");
@@ -50,7 +55,7 @@ export default function Audit({ params, node, session }) {
   const moment = useMemo(now, [JSON.stringify(chipsOf(q)), time, q.reads, round]);
   const period = periodOf(time, moment), query = period && lacks.known && !denied && queryFor(q, period);
   const found = usePages("search", query && { ...query, limit: 100 }, moment);
-  const ranked = usePages("count", query && { ...query, by: `${by},outcome` }, moment);
+  const ranked = usePages("count", query && { ...query, by: `${by === "who" ? "caller" : by},outcome` }, moment);
   const earliest = ranked.busy ? Infinity
     : Math.min(...ranked.pages.map((page) => Date.parse(page.total.first) || Infinity));
   const to = period?.to ?? moment, from = period?.from ?? Math.min(earliest, to - 60_000), step = stepFor(from, to);

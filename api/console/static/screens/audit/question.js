@@ -41,8 +41,8 @@ export function periodOf(text, now) {
 /** The inverse of periodOf. */
 export const periodText = (from, to) => `${dateTime(from)} to ${dateTime(to)}`;
 
-const filters = `key mount key_version kid who application accessor address jti request_id trace_id correlation_id
-  kind operation type outcome code hash node`.split(/\s+/);
+const filters = `key mount key_version kid who role application accessor descendants address jti request_id trace_id
+  correlation_id kind operation type outcome code hash node`.split(/\s+/);
 const lists = ["text", "exclude"];
 
 export const credential = /(sg[tswrcbo]|sgj1|hv[sb])\.[\w-]{16}/;
@@ -68,8 +68,11 @@ const showsReads = (q) => q.reads ? q.reads === "show" : !!(namesRequest(q) || q
 export const chipsOf = (q) =>
   [...filters, ...lists].flatMap((name) => [q[name] ?? []].flat().map((value) => [name, value]));
 
-export const without = (q, name, value) =>
-  ({ ...q, [name]: lists.includes(name) ? q[name].filter((v) => v !== value) : q[name] !== value && q[name] });
+export function without(q, name, value) {
+  const rest = lists.includes(name) ? q[name].filter((v) => v !== value) : q[name] !== value && q[name];
+  const next = { ...q, [name]: rest };
+  return { ...next, descendants: next.accessor && next.descendants };
+}
 
 /** Adds a filter or an exclusion, in place of its opposite. */
 export function withFilter(q, name, value, excluded) {
@@ -81,7 +84,7 @@ export function withFilter(q, name, value, excluded) {
 export function queryFor(q, { from, to }) {
   const iso = (time) => time && new Date(time).toISOString();
   return { ...Object.fromEntries([...filters, ...lists].map((name) => [name, q[name]])), from: iso(from), to: iso(to),
-    skip_reads: !showsReads(q) };
+    descendants: q.descendants === "true" || q.descendants, skip_reads: !showsReads(q) };
 }
 
 const flags = { address: "remote", from: "since", to: "until" };
@@ -93,13 +96,14 @@ const misread = (query) => query.jti === "-" || Object.values(query).flat().some
 export const commandFor = (verb, query) => misread(query) ? noCommand
   : command`signet audit ${verb} ${Object.entries(query).flatMap(([name, values]) => {
   const flag = "--" + (flags[name] ?? name.replace("_", "-"));
+  if (name === "descendants" && values === "false") return [];
   return [values].flat().flatMap((value) => value === true ? [flag] : value ? [flag, value] : []);
 })}`;
 
 /** Returns the jti of the JWT in a text, or nothing if there is no JWT. The JWT stays in the page. */
 export function jtiIn(text) {
   if (/sgo\.[\w-]{16}/.test(text)) {
-    throw new Error("An opaque token hides its jti, and it was not sent. Paste it into the JWT debugger, with the server, and press “What did it do?”.");
+    throw new Error("Only the server can read the jti of an opaque token, and it was not sent. Verify it with the server in the JWT debugger, and then choose “What did it do?”");
   }
   const payload = /eyJ[\w-]{8,}\.([\w-]*)/.exec(text.replace(/\s/g, ""))?.[1];
   if (payload === undefined) return;

@@ -10,6 +10,13 @@ export const groupings = {
   who: "Caller", accessor: "Token", address: "Address", key: "Key", operation: "Operation", code: "Code",
 };
 
+/** Returns the filter that selects a group. A role without a mount is one of auth/approle. */
+function filterFor(by, value) {
+  const role = by === "who" && /^role (.+)/.exec(value)?.[1];
+  if (!role) return { name: by, value };
+  return { name: "role", value: role.includes("/") ? role : `approle/${role}` };
+}
+
 export function Ranking({ answer, tallies, by, onPick }) {
   const [most, setMost] = useState(6);
   const rows = [...tallies].sort(([, a], [, b]) => b.all - a.all);
@@ -22,7 +29,7 @@ export function Ranking({ answer, tallies, by, onPick }) {
               <span class="muted">no ${groupings[by].toLowerCase()}</span>`}</span>
             <span class="bar">${outcomesIn(t)
               .map((o) => html`<i class="swatch ${o}" style=${{ width: `${t[o] / rows[0][1].all * 100}%` }} />`)}</span>
-            <span>${describe(t)}</span>${value && html`<${Pick} name=${by} value=${value} onPick=${onPick} />`}
+            <span>${describe(t)}</span>${value && html`<${Pick} ...${filterFor(by, value)} onPick=${onPick} />`}
           </li>`)}
       </ul>
       ${rows.length > most && html`
@@ -31,7 +38,7 @@ export function Ranking({ answer, tallies, by, onPick }) {
         </button>`}
       ${by === "who" && rows.length > 0 && html`
         <p class="small muted">
-          A caller is an application, or else a token's display name, which several tokens can share. A check that rejected a JWT counts as successful.
+          A caller is an application, a role, or a token's display name, which several tokens can share. A check that rejected a JWT counts as successful.
         </p>`}
       <${Progress} answer=${answer} />
     </div>`;

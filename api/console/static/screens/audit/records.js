@@ -3,8 +3,9 @@ import { Problem } from "../../parts/actions.js";
 import { Button, Tag } from "../../parts/controls.js";
 import { html, useMemo } from "../../parts/html.js";
 import { Phrase, named, phrase } from "../../parts/phrase.js";
-import { Text, capital, count } from "../../parts/text.js";
+import { Text, capital, count, visible } from "../../parts/text.js";
 import { dateTime, timeOfDay } from "../../parts/time.js";
+import { progressOf } from "./tallies.js";
 import { deedOf, foundNothing, keyOf, operationOf } from "./words.js";
 
 /** Returns the fields of a search result. A chunk gets the caller of its batch. */
@@ -13,11 +14,28 @@ export function fieldsOf({ line, request }) {
   return { accessor, display_name, application, policies, remote, ...JSON.parse(line) };
 }
 
+/** Is like fieldsOf, but a chunk also gets the role of its batch. Exports leave that out, as the CLI does. */
+export function shownFieldsOf(record) {
+  const r = fieldsOf(record);
+  const role = JSON.parse(record.request ?? "{}").fields?.caller_role;
+  return role ? { ...r, fields: { ...r.fields, caller_role: role } } : r;
+}
+
 // After an external login the display name says who it was, and many such callers share an application.
 const isExternal = (r) => Object.keys(r.fields ?? {}).some((name) => name.startsWith("metadata."));
-export const callerOf = (r) =>
-  r.application && r.display_name && isExternal(r) ? `${r.display_name} (${r.application})`
-    : r.application ?? r.display_name ?? r.accessor;
+
+/** Returns the role of a record's caller, or the role that it tried to log in with. */
+export const roleOf = (r) => /^auth\/[^/]+\/login$/.test(r.operation) ? r.fields?.role : r.fields?.caller_role;
+
+/** The role replaces a display name that only says which auth method was used, as in wire.AuditCaller. */
+export function callerOf(r) {
+  if (r.application) return r.display_name && isExternal(r) ? `${r.display_name} (${r.application})` : r.application;
+
+  const role = roleOf(r);
+  const mount = role?.split("/").slice(0, -1).join("-");
+  const unnamed = [undefined, "approle", "token", mount].includes(r.display_name);
+  return role && unnamed ? `role ${role}` : r.display_name ?? r.accessor;
+}
 
 /** An empty list, which releases up to 0.5.0 recorded as refused. See Record.IsRefusedEmptyList in the server. */
 export const isEmptyList = (r) =>
@@ -63,14 +81,14 @@ export function Outcome({ value }) {
   return tones[value] ? html`<${Tag} tone=${tones[value]}>${word}<//>` : html`<span class="muted">${word}</span>`;
 }
 
-export const Caller = ({ r }) => callerOf(r) ? html`<b><${Text} value=${callerOf(r)} fold=${60} /></b>`
+const Caller = ({ r }) => callerOf(r) ? html`<b><${Text} value=${callerOf(r)} /></b>`
   : html`<span class="muted">${r.type === "node" && !r.remote ? "the node" : "no caller"}</span>`;
 const maxRows = 2000;
 
 /** With `fold`, the intent of a write is left out if its outcome is listed, as the counts do. */
 export function Records({ tools, answer, open, linkTo, fold, empty, children }) {
   const rows = useMemo(() => {
-    const all = recordsOf(answer).map((record) => ({ record, r: fieldsOf(record) }));
+    const all = recordsOf(answer).map((record) => ({ record, r: shownFieldsOf(record) }));
     const writeOf = ({ r }) => `${r.node} ${r.request_id} ${r.proposal}`;
     const ended = new Set(all.filter(({ r }) => fold && r.type === "outcome").map(writeOf));
     return all.filter((row) => row.r.type !== "intent" || !ended.has(writeOf(row)));
@@ -94,7 +112,7 @@ export function Records({ tools, answer, open, linkTo, fold, empty, children }) 
                     </a>
                   </td>
                   <td data-label="node"><${Text} value=${r.node} /></td>
-                  <td><${Caller} r=${r} /></td>
+                  <td class="audit-caller" title=${visible(callerOf(r) ?? "")}><${Caller} r=${r} /></td>
                   <td class="full"><${Phrase} value=${did} /><p class="warn"><${Text} value=${why} /></p></td>
                   <td><${Outcome} value=${outcome} /></td>
                 </tr>`;
@@ -106,12 +124,13 @@ export function Records({ tools, answer, open, linkTo, fold, empty, children }) 
         ${answer.unread ? html`
           <p class="row">
             <span class="muted">${count(rows.length, "row")} so far. Older records are not read yet.</span>
+            ${!answer.busy && html`<span class="muted">${progressOf(answer)}</span>`}
             ${rows.length < maxRows ? html`
               <${Button} kind="small" aria-disabled=${answer.busy} onClick=${answer.more}>Read older records<//>`
               : "Narrow the search, or save it."}
           </p>` : !answer.busy && !answer.error && html`
             <p class="muted">${rows.length ? `${count(rows.length, "row")}.` : empty}</p>`}
-        ${answer.busy && html`<p class="muted" aria-busy="true">Searching…</p>`}
+        ${answer.busy && html`<p class="muted" aria-busy="true">Searching… ${progressOf(answer)}</p>`}
         ${tools && html`<p>${tools}</p>`}
       </div>
     </section>`;

@@ -5,6 +5,7 @@ import { Button, Field, verbatim } from "../../parts/controls.js";
 import { html, useEffect, useRef, useState } from "../../parts/html.js";
 import { Choice } from "../../parts/layout.js";
 import { Menu } from "../../parts/menu.js";
+import { go } from "../../parts/route.js";
 import { Text, visible } from "../../parts/text.js";
 import { chipsOf, credential, jtiIn, periodForms, presets, secretRefusal, share, timeOf, withTyped, without } from "./question.js";
 
@@ -39,6 +40,7 @@ export function Search({ q, ask, lacks }) {
     "What did a token do?": () => setForm("token"),
     "What was denied, and why?": () => (setForm(""), ask({ outcome: "refused", by: "code", time: q.time })),
     "Who changed something?": () => (setForm(""), ask({ kind: "change", time: q.time })),
+    "What did a policy or role allow?": () => go("audit", { history: "policy" }),
     "Find a value by its hash": () => setForm("hash"),
   };
   const close = () => (setForm(""), input.current.focus());
@@ -84,7 +86,7 @@ function Question({ form, q, ask, lacks, onClose }) {
     if (form === "time") return ask({ ...q, time });
     if (form === "key") return ask({ key: key.trim(), kind: "use", time });
     setValue("");
-    if (form === "token") return ask(jtiIn(value) ? { jti: jtiIn(value) } : { accessor: value.trim() });
+    if (form === "token") return ask(jtiIn(value) ? { jti: jtiIn(value) } : { accessor: value.trim(), descendants: "true" });
     if (credential.test([key, claim, value]) || share.test([key, claim]) || share.exec(value)?.[0] === value.trim()) {
       throw new Error(secretRefusal);
     }
@@ -101,11 +103,11 @@ function Question({ form, q, ask, lacks, onClose }) {
           <${Field} label="Dates, in UTC" required hint=${periodForms} value=${time} onChange=${setTime} />`}
         ${form === "token" && html`
           <${Field} label="JWT, or a token's accessor" required mono value=${value} onChange=${setValue}
-            hint="Only the jti of a JWT is sent." />`}
+            hint="Only the jti of a JWT is sent. An accessor also finds the token's console sessions and descendants." />`}
         ${form === "hash" && html`
           <${Field} label="Value" required mono rows="2" value=${value} onChange=${setValue}
             hint="The exact message, signature, ciphertext, JWT or claim. It is sent to this node. For a file, use signet audit search --value-file." />
-          <${Field} label="Claim name, if it is one" mono placeholder="sub" value=${claim} onChange=${setClaim} />`}
+          <${Field} label="Claim name (optional)" mono placeholder="sub" value=${claim} onChange=${setClaim} />`}
       </div>
       <${Problem} error=${action.error} />
       <div class="row">

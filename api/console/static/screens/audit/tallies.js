@@ -23,10 +23,20 @@ export function talliesOf(pages, keyOf) {
   return tallies;
 }
 
+/** Says how far an unfinished search has come, or returns "". */
+export function progressOf(answer) {
+  const { step, done, total } = answer.pages.at(-1)?.progress ?? {};
+  if (!total) return "";
+
+  const goal = step === "descendants" ? " for the token's descendants" : "";
+  return `Checked ${Math.floor(100 * done / total)}% of ${number(total)} records${goal}.`;
+}
+
 /** Says that a count is not whole yet. */
 export const Progress = ({ answer }) => html`
   <${Problem} error=${answer.error} />
-  ${answer.busy ? html`<p class="small muted" aria-busy="true">Counting…</p>` : answer.unread && html`
+  ${answer.busy ? html`<p class="small muted" aria-busy="true">Counting… ${progressOf(answer)}</p>`
+    : answer.unread && html`
     <p class="row small warn">
       The newer part of the period is not counted yet. <${Button} kind="small" onClick=${answer.more}>Continue counting<//>
     </p>`}`;
