@@ -13,9 +13,9 @@ func TestGapNamesItsTimes(t *testing.T) {
 	at := time.Date(2026, 3, 20, 12, 0, 0, 5e8, time.UTC)
 	for want, g := range map[string]wire.AuditGap{
 		", written between 2026-03-20T12:00:00Z and 2026-03-20T13:00:01Z; search a different period": {Earliest: at, Latest: at.Add(time.Hour), Exact: true},
-		", probably written between 2026-03-20T12:00:00Z and 2026-03-20T13:00:01Z; look for":   {Earliest: at, Latest: at.Add(time.Hour)},
-		", probably written after 2026-03-20T12:00:00Z; look for":                              {Earliest: at},
-		", probably written before 2026-03-20T12:00:01Z; look for":                             {Latest: at},
+		", probably written between 2026-03-20T12:00:00Z and 2026-03-20T13:00:01Z; look for":         {Earliest: at, Latest: at.Add(time.Hour)},
+		", probably written after 2026-03-20T12:00:00Z; look for":                                    {Earliest: at},
+		", probably written before 2026-03-20T12:00:01Z; look for":                                   {Latest: at},
 		"; look for": {},
 	} {
 		g.From, g.To, g.Cause = 57, 62, "missing"
