@@ -35,6 +35,10 @@ type AuditFilter struct {
 	TraceID       string // the trace ID in the traceparent header, or that header's whole value
 	CorrelationID string // the X-Correlation-Id header
 
+	// A server before 0.7.0 rejects these two.
+	Role        string // the caller's role, as MOUNT/NAME, or as NAME on any mount
+	Descendants bool   // also match Accessor's console sessions, the tokens that it created, and theirs in turn
+
 	Kind      string   // "use", "change", "login", "read" or "node"
 	Texts     []string // each is a part of some value, in any case
 	Exclude   []string // each is NAME:VALUE, such as "who:ci", with the API's name of a filter
@@ -60,6 +64,7 @@ func (f *AuditFilter) query(more map[string]string) url.Values {
 		"mount": f.Mount, "hash": strings.Join(f.Hashes, ","), "node": strings.Join(f.Nodes, ","),
 		"key_version": textUnlessZero(f.KeyVersion), "skip_removed": textUnlessZero(f.SkipRemoved),
 		"trace_id": f.TraceID, "correlation_id": f.CorrelationID,
+		"role": f.Role, "descendants": textUnlessZero(f.Descendants),
 		"kind": f.Kind, "skip_reads": textUnlessZero(f.SkipReads), "from_seq": textUnlessZero(f.FromSeq), "to_seq": textUnlessZero(f.ToSeq),
 	}
 	for name, t := range map[string]time.Time{"from": f.From, "to": f.To} {
@@ -117,6 +122,13 @@ func (s Sys) FollowAudit(ctx context.Context, f AuditFilter, tail string) (wire.
 // every is 0, by time. It makes as many calls as the count needs. A missing node is not an error:
 // check Incomplete. It requires read and sudo on sys/audit/count.
 func (s Sys) CountAudit(ctx context.Context, f AuditFilter, by []string, every time.Duration) (wire.AuditCounts, error) {
+	return s.CountAuditWithProgress(ctx, f, by, every, func(wire.AuditProgress) {})
+}
+
+// CountAuditWithProgress is like [Sys.CountAudit], and calls progress after each page but the last.
+func (s Sys) CountAuditWithProgress(
+	ctx context.Context, f AuditFilter, by []string, every time.Duration, progress func(wire.AuditProgress),
+) (wire.AuditCounts, error) {
 	var sum, rest wire.AuditCounts // rest has everything but the groups
 	var pending []wire.AuditGroup
 	for {
@@ -130,6 +142,7 @@ func (s Sys) CountAudit(ctx context.Context, f AuditFilter, by []string, every t
 			sum.Add(rest)
 			return sum, nil
 		}
+		progress(page.Progress)
 		if len(pending) >= len(sum.Groups) { // Add takes time for every group that sum has
 			sum.Add(wire.AuditCounts{Groups: pending})
 			pending = nil

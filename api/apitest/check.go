@@ -257,4 +257,4 @@ func modeProblems(dirs ...string) []string {
 }
 
 // logFailed is the message that a node logs when it cannot write its audit log.
-const logFailed = "the audit log fails; operations are refused"
+const logFailed = "the audit log is unwritable; rejecting requests"

@@ -11,7 +11,7 @@ type ApplicationRequest struct {
 	// Policies that the application's tokens get in addition to those of their role.
 	Policies StringList `json:"policies,omitzero"`
 	// Names and values that profiles can copy into claims. They replace all existing metadata.
-	Metadata Map `json:"metadata,omitzero"`
+	Metadata Map `json:"metadata,omitzero" api:"hmac"`
 }
 
 // BlockRequest is the body of POST identity/applications/:name/block.

@@ -10,7 +10,7 @@ type AppRoleRequest struct {
 	Application String `json:"application,omitzero"`
 	// ID that clients log in with, which must be unique across all AppRole mounts. A new role gets a random one by
 	// default.
-	RoleID String `json:"role_id,omitzero"`
+	RoleID String `json:"role_id,omitzero" api:"hmac"`
 	// Require a secret ID to log in. A role without this requirement must restrict addresses instead.
 	BindSecretID Bool `json:"bind_secret_id,omitzero" default:"true" widens:"off"`
 	// IP addresses and CIDR ranges that may log in. An empty list allows all.

@@ -30,6 +30,8 @@ type AuditCoverage struct {
 	Nodes      []AuditNode `json:"nodes"` // What was searched on each node.
 	// A sentence for each other reason why records may be missing, such as a moved mount or a disaster recovery.
 	Caveats []string `json:"caveats,omitzero"`
+	// How far the search has come. It is absent on the last page.
+	Progress AuditProgress `json:"progress,omitzero"`
 }
 
 // AuditNode describes what a search covered on one node.

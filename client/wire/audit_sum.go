@@ -51,6 +51,7 @@ func (c *AuditCounts) Add(page AuditCounts) {
 // failed to answer once remains unanswered.
 func (c *AuditCoverage) Extend(page AuditCoverage) {
 	c.Next, c.Incomplete = page.Next, c.Incomplete || page.Incomplete
+	c.Progress = page.Progress
 	for _, text := range page.Caveats {
 		if !slices.Contains(c.Caveats, text) {
 			c.Caveats = append(c.Caveats, text)

@@ -216,7 +216,7 @@ type Profile struct {
 	ScopeFormat String `json:"scope_format,omitzero" default:"string" enum:"string list" widens:"up"`
 	// Extra header fields for an outbound issuer's tokens. Set `x5t`, `x5t#S256`, or `x5c` to `true` to take its value
 	// from the key's certificate.
-	Header map[string]jsontext.Value `json:"header,omitzero"`
+	Header map[string]jsontext.Value `json:"header,omitzero" api:"hmac"`
 }
 
 // ProfileRequest creates or replaces a profile. With `merge`, it changes only the given fields of an existing profile.
@@ -235,7 +235,7 @@ type ProfileRequest struct {
 // ProfileClaims are a profile's rules for claims.
 type ProfileClaims struct {
 	// The claims that Signet sets in every token. Strings can contain templates such as `{{application.name}}`.
-	Forced map[string]jsontext.Value `json:"forced,omitzero"`
+	Forced map[string]jsontext.Value `json:"forced,omitzero" api:"hmac"`
 	// The claims that every token must have.
 	Required []string `json:"required,omitzero" widens:"remove"`
 	// The only claims that callers may add. An empty list allows none. If you omit the list, callers may add any claim

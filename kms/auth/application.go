@@ -55,6 +55,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 		if req.Policies != nil {
 			c.Warn(missingPolicies(c, next.Policies)...)
 		}
+		noteApplication(c, a, old, &next)
 		return &authstate.PutApplication{Application: next, Basis: stored.BasedOn(old)}, nil
 	})
 	return err
@@ -151,6 +152,7 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation, name 
 		if c.View.Application(cmd.Name) == nil {
 			return nil, errs.NotFound
 		}
+		noteBlock(c, a, cmd)
 		return cmd, nil
 	})
 	return err
@@ -218,6 +220,7 @@ func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name stri
 		a.Record.Fields = map[string]string{"application": name}
 		c.WarnIfGone(c.View.Application(name) == nil, "application")
 		warnOfUnrevokedJWTs(c, name)
+		noteApplication(c, a, c.View.Application(name), nil)
 		return &state.DeleteApplication{Name: name}, nil
 	})
 	return err

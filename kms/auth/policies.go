@@ -52,6 +52,7 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 				return nil, err
 			}
 		}
+		notePolicy(a, c.View.Policy(name), &authstate.Policy{Name: name, Text: text})
 		return &authstate.PutPolicy{Policy: authstate.Policy{Name: name, Text: text}}, nil
 	})
 	return err
@@ -172,6 +173,7 @@ func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) e
 		}
 		a.Record.Fields = map[string]string{"policy": name}
 		c.WarnIfGone(c.View.Policy(name) == nil, "policy")
+		notePolicy(a, c.View.Policy(name), nil)
 		return &authstate.DeletePolicy{Name: name}, nil
 	})
 	return err

@@ -62,6 +62,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 			c.WarnMinor(missingPolicies(c, role.Allowed)...)
 		}
 		warnOfTokenType(c, role.TokenType)
+		noteTokenRole(a, old, &role)
 		return &authstate.PutTokenRole{Role: role, Basis: stored.BasedOn(old)}, nil
 	})
 	return err
@@ -193,17 +194,34 @@ func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, 
 		if r == nil {
 			return errs.NotFound
 		}
-		role = wire.TokenRoleData{
-			Name: r.Name, AllowedPolicies: r.Allowed, DisallowedPolicies: r.Disallowed,
-			AllowedPoliciesGlob: r.AllowedGlobs, DisallowedPoliciesGlob: r.DisallowedGlobs,
-			Orphan: r.Orphan, Renewable: !r.NotRenewable, PathSuffix: r.PathSuffix, TokenType: cmp.Or(r.TokenType, authstate.DefaultService),
-			TokenTTL: r.TTL, TokenExplicitMaxTTL: r.ExplicitMax, ExplicitMaxTTL: r.ExplicitMax, TokenPeriod: r.Period, Period: r.Period,
-			TokenNumUses: r.Uses, TokenBoundCIDRs: r.BoundCIDRs, BoundCIDRs: r.BoundCIDRs, TokenNoDefaultPolicy: r.NoDefault,
-			AliasMetadata: r.AliasMetadata,
-		}
+		role = describeTokenRole(r)
 		return nil
 	})
 	return role, err
+}
+
+func describeTokenRole(r *authstate.TokenRole) wire.TokenRoleData {
+	return wire.TokenRoleData{
+		Name:                   r.Name,
+		AllowedPolicies:        r.Allowed,
+		DisallowedPolicies:     r.Disallowed,
+		AllowedPoliciesGlob:    r.AllowedGlobs,
+		DisallowedPoliciesGlob: r.DisallowedGlobs,
+		Orphan:                 r.Orphan,
+		Renewable:              !r.NotRenewable,
+		PathSuffix:             r.PathSuffix,
+		TokenType:              cmp.Or(r.TokenType, authstate.DefaultService),
+		TokenTTL:               r.TTL,
+		TokenExplicitMaxTTL:    r.ExplicitMax,
+		ExplicitMaxTTL:         r.ExplicitMax,
+		TokenPeriod:            r.Period,
+		Period:                 r.Period,
+		TokenNumUses:           r.Uses,
+		TokenBoundCIDRs:        r.BoundCIDRs,
+		BoundCIDRs:             r.BoundCIDRs,
+		TokenNoDefaultPolicy:   r.NoDefault,
+		AliasMetadata:          r.AliasMetadata,
+	}
 }
 
 // ListTokenRoles returns the names of the roles in sorted order, or errs.NotFound if there are
@@ -232,6 +250,7 @@ func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		c.WarnIfGone(c.View.TokenRole(name) == nil, "token role")
+		noteTokenRole(a, c.View.TokenRole(name), nil)
 		return &authstate.DeleteTokenRole{Name: name}, nil
 	})
 	return err

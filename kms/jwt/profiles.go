@@ -162,6 +162,7 @@ func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admissio
 	if change.Widened != nil {
 		a.Note("widened", strings.Join(change.Widened, " "))
 	}
+	noteProfileChange(a, old, p)
 	return &issuerstate.PutProfile{Profile: *p, Basis: stored.BasedOn(old)}, change, nil
 }
 
@@ -324,6 +325,7 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 			return nil, nil
 		}
 		inUse = slices.ContainsFunc(c.View.Grants.Clients(issuer), func(client *grant.Client) bool { return slices.Contains(client.Profiles, name) })
+		noteProfileChange(a, c.View.Profile(issuer, name), nil)
 		return &issuerstate.DeleteProfile{Issuer: issuer, Name: name}, nil
 	})
 	if err == nil && inUse { // minor, so that the status stays 204

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -31,6 +32,7 @@ func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose
 		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
 		Operation: "jwt/spend", Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName,
 		Policies: c.Caller.Policies, Remote: c.Remote, Issuer: i.Name, KID: t.kid(), JTI: t.jti(), Proposal: hex.EncodeToString(proposal),
+		Fields: gate.WithCaller(nil, &c.Caller),
 	}
 	intent := rec
 	if err := s.audit.Append(&intent); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -134,6 +135,7 @@ func (s *Service) handleChange(ctx context.Context, from string, sealed []byte) 
 		return nil, replica.PeerError(err)
 	}
 	c.Caller = policy.Caller{Root: true, DisplayName: m.Name, Accessor: m.Accessor}
+	c.Caller.Role = access.RoleOf(c.View, c.View.TokenByAccessor(m.Accessor))
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
 	a, err := s.node.Admit(c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo, DeferAudit: m.Kind == memberTransfer})

@@ -114,6 +114,9 @@ func (s *Service) write(ctx context.Context, c *node.Call, operation string, nee
 		if cmd != nil && err == nil && r.Kind == AuthMethods && !maySudo(c) {
 			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: changing an auth method needs sudo")
 		}
+		if err == nil && r.isAuth() {
+			noteAuthChange(a, find(c, r), cmd)
+		}
 		return cmd, err
 	})
 	return err

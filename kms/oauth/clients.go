@@ -57,6 +57,7 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		if !client.Public() {
 			put.Client.AppRole = c.View.Mounts().RoleOfLabel(client.AppRole)
 		}
+		noteClientChange(c, a, c.View.Grants.Client(issuer, name), &put.Client)
 		return put, nil
 	})
 	if err != nil {
@@ -163,6 +164,7 @@ func (s *Service) DeleteClient(ctx context.Context, c *node.Call, issuer, name s
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/clients/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteClient(a, issuer, name)
 		if c.View.Grants.Client(issuer, name) != nil {
+			noteClientChange(c, a, c.View.Grants.Client(issuer, name), nil)
 			return &state.DeleteClient{IssuerRef: issuerRef(c.View.Issuer(issuer)), Name: name}, nil
 		}
 		if c.View.Issuer(issuer) == nil {

@@ -15,6 +15,8 @@ type Caller struct {
 	Identity map[string]string
 	// LoginName is the display name of that login's token, if the caller's token is one of its descendants.
 	LoginName string
+	// Role is the role from which the token descends, if any. The audit log shows it.
+	Role string
 	// Application names the application the token belongs to, or is empty.
 	Application string
 	// Policies are the canonical names of the token's policies.

@@ -111,6 +111,7 @@ func (s *Service) changeRule(
 		case old == nil:
 			warnOfNewRule(c, k)
 		}
+		noteRuleChange(a, c.View.State, old, cmd)
 		return cmd, nil
 	})
 	if err != nil || req == nil {

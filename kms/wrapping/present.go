@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
@@ -100,7 +101,8 @@ func (s *Service) lostRace(c *node.Call, operation string, token credential.Toke
 		Operation: operation, Method: c.Method, Path: c.Path, Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
 		Outcome: audit.OutcomeRefused, Code: errs.Code(err),
-		Fields: map[string]string{"wrapping_accessor": wrapped.AccessorOf(token.Hash()), "cause": cause},
+		Fields: gate.WithCaller(
+			map[string]string{"wrapping_accessor": wrapped.AccessorOf(token.Hash()), "cause": cause}, &c.Caller),
 	})
 	return errInvalid
 }

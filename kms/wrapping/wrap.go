@@ -184,7 +184,7 @@ func commit(ctx context.Context, s *Service, c *node.Call, cmd *state.PutWrapped
 		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
 		Operation: opWrap, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application, Policies: c.Caller.Policies,
-		Proposal: hex.EncodeToString(id),
+		Proposal: hex.EncodeToString(id), Fields: gate.WithCaller(nil, &c.Caller),
 	}
 	noteNew(&rec, &cmd.Entry)
 	if err := s.node.Audit.Append(new(rec)); err != nil {

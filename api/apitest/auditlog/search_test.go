@@ -77,7 +77,7 @@ func TestAuditSearchNamesSealedAndKilledNodes(t *testing.T) {
 			t.Errorf("%s: %v, want %d and %q\n%s", line, cmd.ProcessState, code, texts, out)
 		}
 	}
-	missing := func(n *apitest.Node) string { return "INCOMPLETE: node " + n.ID() + " did not answer: it " }
+	missing := func(n *apitest.Node) string { return "INCOMPLETE: node " + n.ID() + " did not respond: it " }
 	for _, line := range []string{"search --key web", "count --by key -o json", "report -o csv", "tail --key web"} {
 		wantExit(line, 5, "web", missing(sealed)+"is sealed", missing(killed)+"is silent")
 	}

@@ -180,7 +180,7 @@ func TestAuditLogModifiedExternally(t *testing.T) {
 	}
 	n.Tampers()
 	appendTo(t, n.AuditLog(), "{\"seq\":99,\"forged\":true}\n")
-	wantUnavailable(t, n, "cut or extended by someone else")
+	wantUnavailable(t, n, "truncated or extended")
 	n.Stop()
 	out := n.StartRefused()
 	line := strings.Count(string(content), "\n") + 1
@@ -194,7 +194,7 @@ func TestAuditLogModifiedExternally(t *testing.T) {
 	if err := os.Truncate(n.AuditLog(), 100); err != nil {
 		t.Fatal(err)
 	}
-	wantUnavailable(t, n, "cut or extended by someone else")
+	wantUnavailable(t, n, "truncated or extended")
 	n.Stop()
 	if out := n.StartRefused(); !strings.Contains(out, "audit log corrupt") || !strings.Contains(out, "line 1 ") {
 		t.Errorf("a log that was cut off: %s", out)

@@ -276,7 +276,7 @@ func TestAuditRowsInWords(t *testing.T) {
 	p.auditShows("listed the keys at transit/keys Success", "asked to list the secret ids of no/role not_found Denied", "began a new hash tree after signet/c/n1/1")
 	p.auditShows("asked to read key gone not_found Success")
 	p.Press("j", "Enter")
-	p.Await("Record 1 of node n1")
+	p.Await("Node n1, record 1")
 	p.lacks("Why was it denied?")
 	p.visit("#/audit?reads=show&record=n1:4")
 	p.Await("raised the alarm audit_records_missing", "Check that its copies have these records.")

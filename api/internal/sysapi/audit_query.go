@@ -23,6 +23,11 @@ type (
 		Node        rest.Param `json:"node"`        // The nodes to ask, separated by commas. The default is all nodes.
 		After       rest.Param `json:"after"`       // The cursor from the previous response, to continue after it.
 
+		// The caller's role, as `MOUNT/NAME`, or as `NAME` on any mount. It also selects the role's logins.
+		Role rest.Param `json:"role"`
+		// With `accessor`, also select the token's console sessions, the tokens that it created, and theirs in turn.
+		Descendants rest.Param `json:"descendants" type:"boolean"`
+
 		// The trace ID that the caller sent in `traceparent`, or the whole value of that header.
 		TraceID rest.Param `json:"trace_id"`
 		// The ID that the caller sent in `X-Correlation-Id`.

@@ -98,7 +98,7 @@ func loginCaller(c *node.Call, found *credentials) (*authstate.Token, policy.Cal
 	policies := role.LoginPolicies(c.View.Application(role.Application))
 	caller := policy.Caller{
 		Accessor: accessor, DisplayName: "approle", Application: role.Application, Policies: policies, Remote: c.Remote,
-		ACL: access.PoliciesACL(c.View, policies),
+		ACL: access.PoliciesACL(c.View, policies), Role: c.View.Mounts().RoleLabel(role.Name),
 	}
 	return &authstate.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
 }

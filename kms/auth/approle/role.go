@@ -17,11 +17,15 @@ import (
 // ReadRole describes a role. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadRole(c *node.Call, name string) (wire.AppRoleData, error) {
 	r, err := s.readRole(c, name)
+	return describeRole(&r), err
+}
+
+func describeRole(r *authstate.AppRole) wire.AppRoleData {
 	data := wire.AppRoleData{
 		BindSecretID: !r.NoSecretID, SecretIDBoundCIDRs: r.SecretCIDRs, SecretIDNumUses: r.SecretUses, SecretIDTTL: r.SecretTTL,
 	}
 	field.Copy(&data, new(auth.DescribeTokens(&r.TokenSettings)))
-	return data, err
+	return data
 }
 
 // ReadRoleID returns a role's id. The caller needs the read capability. Error: errs.NotFound.
@@ -76,6 +80,7 @@ func (s *Service) DeleteRole(ctx context.Context, c *node.Call, name string) err
 		a.Record.Fields = map[string]string{"role": name}
 		r, storedName, err := s.findRole(c, name)
 		c.WarnIfGone(r == nil, "role")
+		noteChange(a, r, nil)
 		return &authstate.DeleteAppRole{Name: storedName}, err
 	})
 	return err

@@ -78,6 +78,7 @@ func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, 
 		if err := s.apply(ctx, c, a, &role, &req); err != nil {
 			return nil, err
 		}
+		noteChange(a, old, &role)
 		return &authstate.PutAppRole{Role: role, Basis: stored.BasedOn(old)}, nil
 	})
 	return err

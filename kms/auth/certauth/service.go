@@ -25,7 +25,7 @@ type Service struct {
 
 // New returns the method for a node.
 func New(n *node.Node, logins *auth.Service) *Service {
-	return &Service{Method: external.New(n, logins, mounts.CertMount, "certs")}
+	return &Service{Method: external.New(n, logins, mounts.CertMount, "certs", history{})}
 }
 
 // settingsOf returns a copy of a mount's settings, or the defaults if none were written.
@@ -39,7 +39,7 @@ func settingsOf(config *authstate.ExternalConfig) authstate.CertConfig {
 // ReadConfig returns the mount's settings. The caller needs the read capability.
 func (s *Service) ReadConfig(c *node.Call) (out wire.CertConfigData, err error) {
 	err = s.Method.ReadConfig(c, "config", "config/read", policy.Read, func(config *authstate.ExternalConfig) error {
-		out.DisableBinding = settingsOf(config).NoBinding
+		out = describeConfig(config)
 		return nil
 	})
 	return out, err
@@ -53,4 +53,8 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.CertCo
 		config.Cert = &settings
 		return nil
 	})
+}
+
+func describeConfig(config *authstate.ExternalConfig) wire.CertConfigData {
+	return wire.CertConfigData{DisableBinding: settingsOf(config).NoBinding}
 }

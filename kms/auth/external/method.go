@@ -25,11 +25,13 @@ type Method struct {
 	auth  *auth.Service
 	typ   string
 	roles string // the path of the roles below a mount
+
+	history History
 }
 
 // New returns the shared part of the method of type typ, whose roles are below the path roles, such as "role".
-func New(n *node.Node, logins *auth.Service, typ, roles string) *Method {
-	return &Method{node: n, auth: logins, typ: typ, roles: roles}
+func New(n *node.Node, logins *auth.Service, typ, roles string, history History) *Method {
+	return &Method{node: n, auth: logins, typ: typ, roles: roles, history: history}
 }
 
 // Type implements auth.Method.
@@ -90,6 +92,7 @@ func (x *Method) WriteConfig(ctx context.Context, c *node.Call, rest, operation 
 		warnIfRuleBreaks(c, m, &config, "", nil)
 		end := old != nil && narrowsTrust(old.JWT, config.JWT) && endsUnproven(c, m, "")
 		jwt.WarnOfForeignIssuer(c, &config)
+		x.noteConfigChange(a, old, &config)
 		return &authstate.PutExternalConfig{Config: config, Basis: stored.BasedOn(old), EndUnproven: end}, nil
 	})
 	return err

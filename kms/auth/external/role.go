@@ -95,6 +95,9 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 		c.Warn(widening(old, &r, bindings)...)
 		warnIfRuleBreaks(c, m, c.View.ExternalConfig(m), name, &r)
 		end := err == nil && narrows(old, &r, bindings) && endsUnproven(c, m, name)
+		if err == nil {
+			x.noteRoleChange(a, old, &r)
+		}
 		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old), EndUnproven: end}, err
 	})
 	return err
@@ -111,6 +114,7 @@ func (x *Method) DeleteRole(ctx context.Context, c *node.Call, name string) erro
 		noteRole(a, m, name)
 		c.WarnIfGone(r == nil, "role")
 		warnIfRuleBreaks(c, m, c.View.ExternalConfig(m), name, nil)
+		x.noteRoleChange(a, r, nil)
 		return &authstate.DeleteExternalRole{Name: m.RoleName(name)}, nil
 	})
 	return err

@@ -34,22 +34,26 @@ func (s *Service) ReadConfig(c *node.Call) (out *wire.JWTAuthConfigData, err err
 		if stored == nil {
 			return errs.NotFound
 		}
-		config := stored.JWT
-		out = &wire.JWTAuthConfigData{
-			OIDCDiscoveryURL: config.DiscoveryURL, OIDCDiscoveryCAPEM: config.DiscoveryCA, JWTValidationPubkeys: config.Keys,
-			BoundIssuer: config.Issuer, JWTSupportedAlgs: config.Algs, DefaultRole: config.DefaultRole, OIDCClientID: config.ClientID,
-			OIDCResponseMode: config.ResponseMode, OIDCResponseTypes: config.ResponseTypes, NamespaceInState: !config.NoNamespaceInState,
-		}
-		for _, set := range config.JWKS {
-			if config.Pairs {
-				out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{JWKSURL: set.URL, JWKSCAPEM: set.CA, BoundIssuer: set.Issuer})
-			} else {
-				out.JWKSURL, out.JWKSCAPEM = set.URL, set.CA
-			}
-		}
+		out = describeConfig(stored.JWT)
 		return nil
 	})
 	return out, err
+}
+
+func describeConfig(config *authstate.JWTConfig) *wire.JWTAuthConfigData {
+	out := &wire.JWTAuthConfigData{
+		OIDCDiscoveryURL: config.DiscoveryURL, OIDCDiscoveryCAPEM: config.DiscoveryCA, JWTValidationPubkeys: config.Keys,
+		BoundIssuer: config.Issuer, JWTSupportedAlgs: config.Algs, DefaultRole: config.DefaultRole, OIDCClientID: config.ClientID,
+		OIDCResponseMode: config.ResponseMode, OIDCResponseTypes: config.ResponseTypes, NamespaceInState: !config.NoNamespaceInState,
+	}
+	for _, set := range config.JWKS {
+		if config.Pairs {
+			out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{JWKSURL: set.URL, JWKSCAPEM: set.CA, BoundIssuer: set.Issuer})
+		} else {
+			out.JWKSURL, out.JWKSCAPEM = set.URL, set.CA
+		}
+	}
+	return out
 }
 
 // WriteConfig replaces the mount's settings, and every node drops the keys that it has fetched. The keys

@@ -23,7 +23,7 @@ type Service struct {
 
 // New returns the method of the type typ, which is mounts.JWTMount or mounts.OIDCMount.
 func New(n *node.Node, logins *auth.Service, typ string) *Service {
-	s := &Service{Method: external.New(n, logins, typ, "role"), node: n, auth: logins}
+	s := &Service{Method: external.New(n, logins, typ, "role", history{}), node: n, auth: logins}
 	s.Issuers.Open, s.Issuers.Current = s.newIssuer, s.configured
 	return s
 }

@@ -24,14 +24,17 @@ func (s *Service) ReadConfig(c *node.Call) (out *wire.KubernetesConfigData, err 
 		if config == nil {
 			return errs.NotFound
 		}
-		k := config.Kubernetes
-		out = &wire.KubernetesConfigData{
-			KubernetesHost: k.Host, KubernetesCACert: k.CA, TokenReviewerJWTSet: len(k.Reviewer) != 0, PEMKeys: k.Keys,
-			Issuer: k.Issuer, DisableIssValidation: !k.CheckIssuer, DisableLocalCAJWT: k.NoLocal,
-		}
+		out = describeConfig(config.Kubernetes)
 		return nil
 	})
 	return out, err
+}
+
+func describeConfig(k *authstate.KubernetesConfig) *wire.KubernetesConfigData {
+	return &wire.KubernetesConfigData{
+		KubernetesHost: k.Host, KubernetesCACert: k.CA, TokenReviewerJWTSet: len(k.Reviewer) != 0, PEMKeys: k.Keys,
+		Issuer: k.Issuer, DisableIssValidation: !k.CheckIssuer, DisableLocalCAJWT: k.NoLocal,
+	}
 }
 
 // WriteConfig replaces the mount's settings, so a stored reviewer's token never follows a new host. It does

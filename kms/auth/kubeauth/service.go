@@ -21,5 +21,5 @@ type Service struct {
 
 // New returns the method for a node.
 func New(n *node.Node, logins *auth.Service) *Service {
-	return &Service{Method: external.New(n, logins, mounts.KubernetesMount, "role"), policy: n.Config.Outbound(), pod: ownPod()}
+	return &Service{Method: external.New(n, logins, mounts.KubernetesMount, "role", history{}), policy: n.Config.Outbound(), pod: ownPod()}
 }

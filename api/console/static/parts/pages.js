@@ -38,7 +38,7 @@ export function usePages(verb, query, round) {
         show({ busy: true });
         const page = await readPage(verb, { ...query, after: pages.at(-1)?.next }, stop.signal);
         pages = [...pages, page];
-        found += page.records?.length ?? 0;
+        found += (page.records ?? page.changes)?.length ?? 0;
         if (!page.next || found >= query.limit) break;
       }
     };

@@ -90,7 +90,7 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 		f.Outcome, f.Operation = outcome, operation
 		var counts wire.AuditCounts
 		if err == nil {
-			counts, err = r.sys.CountAudit(ctx, f, by, 0)
+			counts, err = r.countCallers(ctx, f, by)
 		}
 		rep.extend(counts)
 		return counts.Groups

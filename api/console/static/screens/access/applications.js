@@ -69,6 +69,7 @@ export function Application({ params, onChange }) {
             onClick=${() => setVerb(label.toLowerCase())}>${label}…<//>`)}
         ${link("View in audit log", { application: name }, "audit")}
         ${link("Check its access", { who: "application", name })}
+        ${link("History", { history: "application", name }, "audit")}
         <span role="status">${done && `It was ${done}ed.`}</span>
       </div>
       ${verb && html`

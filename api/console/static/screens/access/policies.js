@@ -15,6 +15,7 @@ export function Policies({ params, drafts }) {
     <div class="pad stack">
       <${Policy} name=${name} drafts=${drafts} onSaved=${from.reload} />
       <p>${link("Check a path with it", { who: "policies", name })}</p>
+      <p>${link("History", { history: "policy", name }, "audit")}</p>
     </div>`;
   return html`
     <${Part} title="Policies" from=${from} params=${params} columns=${["Policy"]} detail=${detail}

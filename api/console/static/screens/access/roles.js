@@ -8,7 +8,7 @@ import { go } from "../../parts/route.js";
 import { count } from "../../parts/text.js";
 import { Credentials } from "./credentials.js";
 import { Settings } from "./settings.js";
-import { Part, code, readRole } from "./shared.js";
+import { Part, code, link, readRole } from "./shared.js";
 
 export const openRole = (name) => go("access", { part: "roles", name });
 
@@ -61,8 +61,13 @@ export function Roles({ params }) {
         <${AppRole} label=${label} mount=${mount} name=${name} role=${role} onChange=${reload} />`}
     <//>`;
   };
+  const withHistory = (label) => html`
+    ${detail(label)}
+    <p class="pad">
+      ${link("History", { history: "role", name: label.includes("/") ? label : `approle/${label}` }, "audit")}
+    </p>`;
   return html`
-    <${Part} title="Roles" from=${from} params=${params} columns=${["Role", "Kind", "Mount"]} detail=${detail}
+    <${Part} title="Roles" from=${from} params=${params} columns=${["Role", "Kind", "Mount"]} detail=${withHistory}
       add=${html`<${Edit} look="small" kind=${kinds.role}
         onDone=${(name) => (from.reload(), openRole(name))}>Create AppRole<//>`}
       lead=${errors?.length ? "This list is incomplete. Open a role as NAME, MOUNT/NAME or token/NAME." : !rows?.length

@@ -13,6 +13,9 @@ const lookUp = (accessor, signal) => post("auth/token/lookup-accessor", { access
 const isSession = (token) => token?.path === "sys/console/session";
 const isRoot = (token) => !!token?.policies?.includes("root");
 
+/** Only a login's metadata is trusted, because the creator of any other token chooses its own. */
+const roleOf = (token) => /^auth\/(?!token\/).+\/login$/.test(token?.path) ? token.meta?.role_name : token?.role;
+
 /** Root tokens of all pages. Only a lookup tells which of them are console sessions. */
 async function rootTokens(signal) {
   const { root_tokens } = await readPage("inventory", {}, signal);
@@ -30,10 +33,12 @@ export function ServiceTokens({ params, session, changes }) {
     ...data?.entries.filter(([id, token]) => token || !roots.data?.some(([root]) => root === id)) ?? []]);
   const rows = [...entries].map(([id, t]) => ({
     id, name: t?.display_name, root: isRoot(t), rank: isRoot(t) ? +isSession(t) : id === session.accessor ? 2 : 3,
-    words: t && [t.display_name, t.application, t.policies, isSession(t) && "console session"].filter(Boolean),
+    words: t && [t.display_name, t.application, roleOf(t), t.policies, isSession(t) && "console session"]
+      .filter(Boolean),
     note: html` ${isRoot(t) && html`<${Tag} tone="warn">root token<//> `}${isSession(t) && html`
       <${Tag}>console session<//> `}
-      ${id === session.accessor && html`<${Tag} tone="accent">you<//>`}${t && note(id)}`,
+      ${id === session.accessor && html`<${Tag} tone="accent">you<//>`}${t && note(id)}
+      ${roleOf(t) && note(`role ${roleOf(t)}`)}`,
     cells: t ? [links(t.policies, "policies"), t.expire_time ? relative(t.expire_time) : "never"]
       : ["not readable, or expired", ""],
   })).sort((a, b) => a.rank - b.rank);
@@ -84,7 +89,7 @@ export function ServiceToken({ params, session, onChange }) {
         <//>`}
       <div class="pad row">
         ${!gone && html`<${Action} kind="danger" lacks=${lacks} onClick=${() => setState("asking")}>Revoke…<//>`}
-        ${link("View in audit log", { accessor }, "audit")}
+        ${link("View in audit log", { accessor, descendants: "true" }, "audit")}
         ${!gone && link("Check its access", { who: "accessor", name: accessor })}
       </div>
       ${state === "asking" && html`

@@ -35,6 +35,7 @@ function Row({ name, form, round, open, onToggle, columns, cells, action, detail
         <${Loaded} from=${read}>
           ${(data) => html`<${InWords} kind=${kind} settings=${kind.settings(data)} />${details(data)}`}
         <//>
+        <p><a href=${href("audit", { history: kind.block, name: `${form.parent}/${name}` })}>History</a></p>
       </div></td></tr>`}`;
 }
 

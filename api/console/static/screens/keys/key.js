@@ -64,7 +64,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
   const { name, rotation_lead_time: lead } = key;
   const uses = Object.keys(operationsOf(key)).map((verb) => operationPath(mount, verb, name));
   const lacks = useRights([...["", "/rotate", "/state", "/config", "/approval-rule"].map((end) => at + end), ...uses]);
-  const counts = useCounts(lastMonth, { mount, key: name, by: "who,outcome", timed: true });
+  const counts = useCounts(lastMonth, { mount, key: name, by: "caller,outcome", timed: true });
   const change = useChange(reload), { open, setOpen } = change;
   const versions = versionsOf(key), latest = versions.at(-1), pending = latest.state === "pending", stop = stopOf(key);
   const [make, check] = verbsOf(key).map((verb) => verb === "hmac" ? "make HMACs" : verb);
@@ -111,6 +111,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
           <${Section} title="Approval rule"
             tools=${html`<a href=${href("approvals", { mount, key: name })}>View requests</a>`}>
             <${Rule} rule=${key.approval_rule} />
+            <p><a href=${href("audit", { history: "approval-rule", name: `${mount}/${name}` })}>History</a></p>
           <//>`}
       </div>
     </div>
