@@ -19,7 +19,7 @@ import (
 
 // totalsVersion is part of each file's HMAC, so the files of any other version are rebuilt. Raise it if the
 // format changes, or if a record gets another shape, subject, or events.
-const totalsVersion = "2"
+const totalsVersion = "3"
 
 const (
 	blockSuffix    = ".totals"
@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	errBadBlock = errors.New("a file of totals is damaged")
-	errSealed   = errors.New("totals need the audit key")
+	errBadBlock = errors.New("an audit totals file is damaged")
+	errSealed   = errors.New("audit totals are unavailable while the node is sealed")
 )
 
 // block describes the totals of consecutive records, all of which were readable. Its file has a line with

@@ -22,6 +22,14 @@ type parameters struct {
 	err    error
 }
 
+func parseParameters(raw string) (*parameters, error) {
+	values, err := url.ParseQuery(raw)
+	if err != nil {
+		return nil, badRequest("the query string is malformed: percent-encode its values")
+	}
+	return &parameters{values: values}, nil
+}
+
 func (p *parameters) require(ok bool, format string, args ...any) {
 	if !ok && p.err == nil {
 		p.err = badRequest(format, args...)
@@ -47,7 +55,7 @@ func (p *parameters) raw(name string) string {
 }
 
 func (p *parameters) checked(name, value string) string {
-	p.require(!gate.LooksSecret(value), "%s looks like a token or a share, which the log never holds: search by accessor, jti or keyed hash", name)
+	p.require(!gate.LooksSecret(value), "%s looks like a token or a share, which the audit log never contains; search by accessor, jti, or HMAC", name)
 	p.require(len(value) <= maxText && utf8.ValidString(value), "%s must be UTF-8 of at most %d bytes", name, maxText)
 	return value
 }
