@@ -40,13 +40,13 @@ func parsePrivateKey(content []byte) ([]byte, error) {
 		decoded, err = content, nil // ignore the decoding error: only the PEM block matters, not the text around it
 	}
 	if err != nil {
-		return nil, cli.UsageError("the file holds no private key in a known form: "+err.Error(), "")
+		return nil, cli.UsageError("the file contains no private key in a supported format: "+err.Error(), "")
 	}
 	pasted := savedtext.Pasted(decoded)
 	defer clear(pasted)
 	if text := bytes.TrimSpace(pasted); bytes.HasPrefix(text, []byte("{")) {
 		if isServiceAccount(text) {
-			return nil, cli.UsageError("the file is that of a Google service account", "its key is for an outbound issuer: signet issuer create NAME --outbound --import FILE")
+			return nil, cli.UsageError("the file is a Google service account key", "import it into an outbound issuer with: signet issuer create NAME --outbound --import FILE")
 		}
 		return fromJWK(text)
 	}
@@ -105,7 +105,7 @@ func fromPEM(text []byte) (key []byte, err error) {
 			continue
 		}
 		if key != nil && err == nil {
-			err = cli.UsageError("the file holds more than one private key", "put the key to import in a separate file")
+			err = cli.UsageError("the file contains more than one private key", "put the key to import in a separate file")
 			clear(found)
 		}
 		if err != nil {
@@ -118,9 +118,9 @@ func fromPEM(text []byte) (key []byte, err error) {
 	case key != nil:
 		return key, nil
 	case public == "public key":
-		return nil, cli.UsageError("the file holds a public key and no private key", "the private key is in another file, which often ends in .key; to only verify or encrypt, use signet key import --public")
+		return nil, cli.UsageError("the file contains a public key but no private key", "the private key is in another file, which often ends in .key; to only verify or encrypt, use signet key import --public")
 	case public != "":
-		return nil, cli.UsageError("the file holds a "+public+" and no private key", "the private key is in another file, which often ends in .key")
+		return nil, cli.UsageError("the file contains a "+public+" but no private key", "the private key is in another file, which often ends in .key")
 	case bytes.Contains(text, []byte("-----BEGIN PGP")):
 		return nil, cli.UsageError("the file is a PGP key", "import it with: signet pgp adopt KEY FILE")
 	case bytes.HasPrefix(text, []byte("PuTTY-User-Key-File")):
@@ -128,7 +128,7 @@ func fromPEM(text []byte) (key []byte, err error) {
 	case bytes.Contains(text, []byte("-----BEGIN ")):
 		return nil, cli.UsageError("the PEM text of the file is damaged: a line is missing or has changed", "")
 	}
-	return nil, cli.UsageError("the file holds no private key: want PEM, DER, a JWK or an OpenSSH key", "")
+	return nil, cli.UsageError("the file contains no private key in PEM, DER, JWK, or OpenSSH format", "")
 }
 
 // fromDER converts a PKCS #8, SEC 1 (RFC 5915) or PKCS #1 (RFC 8017) key to PKCS #8.
@@ -181,7 +181,7 @@ func fromJWK(text []byte) ([]byte, error) {
 		return nil, err
 	}
 	if key.IsPublic() {
-		return nil, cli.UsageError("the JWK is a public key", "a private JWK has a d member")
+		return nil, cli.UsageError("the JWK is a public key", "use the private JWK, which has a d field")
 	}
 	if bits, ok := key.Key.([]byte); ok {
 		clear(bits)
@@ -197,9 +197,9 @@ func readJWK(text []byte) (key jose.JSONWebKey, err error) {
 	}
 	if err := key.UnmarshalJSON(text); err != nil {
 		if strings.Contains(err.Error(), "x5") { // go-jose has no error values
-			return key, cli.UsageError("the JWK's x5c, x5t or x5u is malformed or belongs to another key", "check that it is the right key, and remove those members: they are not imported")
+			return key, cli.UsageError("the JWK's x5c, x5t or x5u is malformed or belongs to another key", "check that it is the right key, and remove those fields, which Signet doesn't import")
 		}
-		return key, cli.UsageError("the JWK does not parse or is of an unknown type", "")
+		return key, cli.UsageError("the JWK is malformed or has an unsupported key type", "")
 	}
 	return key, nil
 }
@@ -300,23 +300,23 @@ func decodeTextSecret(content []byte) []byte {
 func unsupportedFormat(content []byte) (kind, hint string) {
 	pkcs7Data := []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07}
 	if _, err := x509.ParseCertificate(content); err == nil {
-		return "a certificate, which holds only the public key", ""
+		return "a certificate, which contains only the public key", ""
 	}
 	_, notMLDSA := mldsakey.ParseSPKI(content)
 	if _, err := x509.ParsePKIXPublicKey(content); err == nil || notMLDSA == nil {
-		return "a public key", "the private one is in another file"
+		return "a public key", "import the file that contains the private key instead"
 	}
 	switch {
 	case bytes.HasPrefix(content, []byte{0x30}) && bytes.Contains(content[:min(len(content), 64)], pkcs7Data):
-		return "a PKCS #12 store, which has a password", "open it in a pipe, and give - as the file: openssl pkcs12 -in FILE -nodes | signet …"
+		return "a PKCS #12 store, which has a password", "extract the key into a pipe, and pass - as the file name: openssl pkcs12 -in FILE -nodes | signet …"
 	case len(content) > 3 && (content[0] == 0x94 && content[2] == 4 || content[0] == 0x95 && content[3] == 4): // as gpg exports it
 		return "a PGP key", "import it with: signet pgp adopt KEY FILE"
 	case bytes.HasPrefix(content, []byte{0xfe, 0xed, 0xfe, 0xed}):
-		return "a Java key store", "keytool -importkeystore -srckeystore FILE -destkeystore new.p12 -deststoretype PKCS12, and then: openssl pkcs12 -in new.p12 -nodes"
+		return "a Java key store", "convert it with: keytool -importkeystore -srckeystore FILE -destkeystore new.p12 -deststoretype PKCS12, and then: openssl pkcs12 -in new.p12 -nodes"
 	}
 	return "", ""
 }
 
 func encryptedFile() error {
-	return cli.UsageError("the key is encrypted with a password", "decrypt it in a pipe, and give - as the file: openssl pkcs8 -topk8 -nocrypt -in FILE | signet …")
+	return cli.UsageError("the key is encrypted with a password", "decrypt it into a pipe, and pass - as the file name: openssl pkcs8 -topk8 -nocrypt -in FILE | signet …")
 }

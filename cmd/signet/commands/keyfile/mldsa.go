@@ -51,16 +51,16 @@ func (k *akp) pkcs8() ([]byte, error) {
 	case p.PublicKeySize() == 0:
 		return nil, cli.UsageError("the alg of an AKP JWK must be ML-DSA-44, ML-DSA-65 or ML-DSA-87", "")
 	case k.Priv == "":
-		return nil, cli.UsageError("the JWK is a public key", "a private AKP JWK has a priv member")
+		return nil, cli.UsageError("the JWK is a public key", "use the private JWK, which has a priv field")
 	}
 	seed, err := base64.RawURLEncoding.DecodeString(k.Priv)
 	defer clear(seed)
 	if err != nil || len(seed) != mldsakey.SeedSize {
-		return nil, cli.UsageError("priv in the JWK is not a seed of 32 bytes in base64url", "an expanded private key cannot be imported")
+		return nil, cli.UsageError("the JWK's priv field is not a 32-byte seed in base64url", "an expanded private key cannot be imported")
 	}
 	public, err := base64.RawURLEncoding.DecodeString(k.Pub)
 	if err != nil || len(public) != p.PublicKeySize() {
-		return nil, cli.UsageError("pub in the JWK is not an "+k.Alg+" public key in base64url", "")
+		return nil, cli.UsageError("the JWK's pub field is not an "+k.Alg+" public key in base64url", "")
 	}
 	return mldsakey.MarshalPrivateKey(p, seed, public)
 }

@@ -101,7 +101,7 @@ func fromServiceAccount(text []byte) ([]byte, Details, error) {
 		return nil, Details{}, cli.UsageError("the service account file is not valid JSON: "+savedtext.DescribeJSONError(text), "")
 	}
 	if json.Unmarshal(text, &file) != nil || file.Key == "" || file.KID == "" || file.Email == "" {
-		return nil, Details{}, cli.UsageError("the service account file must have private_key, private_key_id and client_email, each once", "use the file as Google gave it out")
+		return nil, Details{}, cli.UsageError("the service account file must have private_key, private_key_id and client_email, each once", "use the unmodified file that you downloaded from Google")
 	}
 	key, err := parsePrivateKey([]byte(file.Key))
 	return key, Details{KID: file.KID, Issuer: file.Email, Alg: "RS256"}, err
@@ -142,7 +142,7 @@ func fromVAPID(text string, otherwise error) ([]byte, error) {
 		}
 		if alone || slices.ContainsFunc(publics, func(p []byte) bool { return bytes.Equal(p, key.PublicKey().Bytes()) }) {
 			if found != nil && !found.Equal(key) {
-				return nil, cli.UsageError("the file holds more than one private key", "put the key to import in a separate file")
+				return nil, cli.UsageError("the file contains more than one private key", "put the key to import in a separate file")
 			}
 			found = key
 		}
@@ -151,9 +151,9 @@ func fromVAPID(text string, otherwise error) ([]byte, error) {
 	case found != nil:
 		return x509.MarshalPKCS8PrivateKey(found)
 	case publics != nil:
-		return nil, cli.UsageError("the file holds a public VAPID key, but not its private key", "the private key has 43 characters")
+		return nil, cli.UsageError("the file contains a public VAPID key, but not its private key", "the private key has 43 characters")
 	case privates != nil:
-		return nil, cli.UsageError("the file holds no private key that can be told for sure", "a raw VAPID key has 43 characters: put it in a file alone, or with its public key")
+		return nil, cli.UsageError("can't identify a private key in the file", "a raw VAPID key has 43 characters: put it in a file alone, or with its public key")
 	}
 	return nil, otherwise
 }

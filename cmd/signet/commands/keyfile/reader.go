@@ -82,7 +82,7 @@ func (r *Reader) NoteUnused() {
 // read returns a file's content, and warns if others may read it too.
 func (r *Reader) read(name string, limit int64) ([]byte, error) {
 	if info, err := os.Stat(savedtext.ExpandHome(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
-		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
+		r.env.Note("warning: other users on this machine can read " + cli.Printable(name) + "; restrict it with chmod 600, and replace the key if someone may have copied it")
 	}
 	return r.env.ReadInput(name, limit)
 }
@@ -127,7 +127,7 @@ func (r *Reader) withoutLineBreak(ctx context.Context, name string, secret []byt
 			"say whether it is part of the key: --line-break drop or --line-break keep")
 	}
 	if r.lineBreak == "" {
-		if err := r.env.Confirm(ctx, "the secret ends with a line break, which an editor may have added; with --line-break keep it is part of the key", "drop"); err != nil {
+		if err := r.env.Confirm(ctx, "the secret ends with a line break, which an editor may have added; continue to drop it, or run the command again with --line-break keep if it is part of the key", "drop"); err != nil {
 			clear(secret)
 			return nil, err
 		}

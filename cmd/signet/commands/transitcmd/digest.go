@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-const wholeInputHint = "ed25519 and ml-dsa keys sign the whole input, so it cannot be hashed here: " +
+const wholeInputHint = "ed25519 and ml-dsa keys sign the whole input, so the CLI can't send just its hash; " +
 	"use an ECDSA or RSA key, or sign the output of sha256sum"
 
 // readToSign returns the input of a signature. One that is too large for a request is hashed, and o then says so,
@@ -26,7 +26,7 @@ func readToSign(ctx context.Context, t client.Transit, key string, in *cli.Input
 	if hash == crypto.SHA512 { // the server refuses other hashes for Ed25519, and would take this one for Ed25519ph
 		k, err := t.ReadKey(ctx, key)
 		if cli.CodeOf(err) == wire.PermissionDenied {
-			return nil, nil, cli.WithHints(err, "hashing a large file with sha2-512 needs the key's type; or give the hash with --prehashed: openssl dgst -sha512 -binary FILE")
+			return nil, nil, cli.WithHints(err, "to hash a large file with sha2-512, the CLI must read the key; otherwise, use --prehashed with the output of: openssl dgst -sha512 -binary FILE")
 		} else if err != nil {
 			return nil, nil, err
 		} else if k.Type == wire.KeyEd25519 {

@@ -63,7 +63,7 @@ func checkTextFlags(c *cli.Env, cmd *cobra.Command) error {
 		decoded, err := base64.StdEncoding.Strict().DecodeString(text)
 		readable := len(decoded) > 3 && !bytes.ContainsFunc(decoded, func(r rune) bool { return r < ' ' || r > '~' })
 		if err == nil && (readable || strings.HasSuffix(text, "=")) {
-			c.Note("warning: --" + name + " looks like base64, but is used as it is; for " + noun + " from Vault or the API, give the decoded text")
+			c.Note("warning: --" + name + " looks like base64, but isn't decoded; for " + noun + " from Vault or the API, give the decoded text")
 		}
 	}
 	return nil
@@ -102,7 +102,7 @@ func (f versionFlag) String() string {
 func (f versionFlag) Set(text string) error {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
-		return errors.New("want the number of a version, or 0 for the current one")
+		return errors.New("must be a version number, or 0 for the current version")
 	}
 	*f.to = wire.Int{}
 	if n > 0 {
@@ -147,7 +147,7 @@ func (f saltFlag) String() string {
 
 func (f saltFlag) Set(text string) error {
 	if n, err := strconv.Atoi(text); text != wire.SaltAuto && text != wire.SaltHash && text != wire.SaltEmpty && (err != nil || n < 0) {
-		return errors.New("want auto, hash, empty or a length in bytes")
+		return errors.New("must be auto, hash, empty, or a length in bytes")
 	}
 	*f.to = wire.StringOf(text)
 	return nil

@@ -44,7 +44,7 @@ any type, because every key has its own HMAC key. To check an HMAC, use
 func readForHMAC(in *cli.Input) ([]byte, error) {
 	input, err := in.ReadAtMost(cli.MaxInput)
 	if cli.IsTooLarge(err) {
-		err = cli.UsageError(err.Error(), "use its hash as the input, both to make the HMAC and to verify it: openssl dgst -sha256 -binary FILE")
+		err = cli.UsageError(err.Error(), "use the file's hash as the input, both to create the HMAC and to verify it: openssl dgst -sha256 -binary FILE")
 	}
 	return input, err
 }

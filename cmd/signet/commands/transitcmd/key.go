@@ -70,7 +70,7 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 			return wire.KeyData{}, err
 		}
 		if req.Type == "" {
-			return wire.KeyData{}, cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
+			return wire.KeyData{}, cli.Usage(cmd, "--type is missing; choose one of: "+strings.Join(keyTypes(), ", "))
 		}
 		if err := applyParameterSet(cmd, &req); err != nil {
 			return wire.KeyData{}, err
@@ -85,13 +85,13 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		if err == nil && key.FullType() != req.Type {
 			// The key already exists with a different type, and the server only warns about that.
 			// Fail, so that the user does not assume the key has the requested type.
-			err = fmt.Errorf("the key %s exists already and is of type %s", name, key.FullType())
+			err = fmt.Errorf("the key %s already exists with the type %s", name, key.FullType())
 		}
 		if err == nil && req.KeySize.Set && int64(key.KeySize) != req.KeySize.Value {
-			err = fmt.Errorf("the key %s exists already and has %d bytes", name, key.KeySize)
+			err = fmt.Errorf("the key %s already exists with a size of %d bytes", name, key.KeySize)
 		}
 		if err == nil && (key.Derived != req.Derived.Value || key.ConvergentEncryption.Value != req.ConvergentEncryption.Value) {
-			err = fmt.Errorf("the key %s exists already, with derived=%t and convergent=%t", name, key.Derived, key.ConvergentEncryption.Value)
+			err = fmt.Errorf("the key %s already exists with derived=%t and convergent=%t", name, key.Derived, key.ConvergentEncryption.Value)
 		}
 		return key, err
 	})

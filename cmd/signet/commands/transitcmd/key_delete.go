@@ -35,9 +35,9 @@ undone: the key can never sign again, and its ciphertexts can't be decrypted.`,
 	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
 		switch {
 		case *now && grace.Set:
-			return cli.Usage(cmd, "either --grace or --now")
+			return cli.Usage(cmd, "use either --grace or --now, but not both")
 		case grace.Set && grace.Value == 0:
-			return cli.Usage(cmd, "a grace period of 0 destroys the key at once: use --now")
+			return cli.Usage(cmd, "a grace period of 0 destroys the key immediately; if you want that, use --now")
 		case *yes && !*now:
 			return cli.Usage(cmd, "--yes requires --now")
 		case *now:
@@ -106,7 +106,7 @@ decryption version or its minimum encryption version.`,
 	from := cmd.Flags().Int("min-available-version", 0, "the oldest version `N` to keep (required)")
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if *from < 1 {
-			return wire.KeyData{}, cli.Usage(cmd, "--min-available-version is missing or not positive")
+			return wire.KeyData{}, cli.Usage(cmd, "--min-available-version is required, and must be at least 1")
 		}
 		return t.TrimKey(ctx, name, *from)
 	})

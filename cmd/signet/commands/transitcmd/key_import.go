@@ -75,7 +75,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		"with --derived, encrypt equal plaintexts to equal ciphertexts")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		if req.Type == "" {
-			return cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
+			return cli.Usage(cmd, "--type is missing; choose one of: "+strings.Join(keyTypes(), ", "))
 		}
 
 		file, err := readImportFile(ctx, c, t, keys, args[1], req.Type, *public)
@@ -124,7 +124,7 @@ version, or to the one in --key-version.
 		case completes && *version <= 0:
 			return cli.Usage(cmd, "--key-version must be positive")
 		case completes && *public:
-			return cli.Usage(cmd, "--key-version takes a private key, and cannot be used with --public")
+			return cli.Usage(cmd, "--key-version adds a private key to an existing version, so it cannot be used with --public")
 		}
 
 		var req wire.KeyImportVersionRequest

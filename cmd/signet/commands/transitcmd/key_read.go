@@ -72,7 +72,7 @@ const (
 func readNewest(ctx context.Context, c *cli.Env, t client.Transit, name string) (wire.KeyData, error) {
 	key, err := t.ReadKeyNewest(ctx, name, shownVersions)
 	if all := key.LatestVersion - key.MinAvailableVersion + 1; err == nil && len(key.Keys) < all {
-		c.Note(fmt.Sprintf("the newest %d of %d versions; see all with --all-versions", len(key.Keys), all))
+		c.Note(fmt.Sprintf("showing the newest %d of %d versions; see all with --all-versions", len(key.Keys), all))
 	}
 	return key, err
 }
@@ -123,7 +123,7 @@ func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name stri
 	case !key.SupportsSigning:
 		return fmt.Errorf("the key %s is of type %s, which is symmetric: it has no public key and cannot sign", name, key.FullType())
 	case key.Derived && opts.Context == "":
-		return fmt.Errorf("%s: %w: it is derived, and has a public key only for a context", name, client.ErrNotASigningKey)
+		return fmt.Errorf("%s: %w: a derived key has a separate public key for each context, so pass --context", name, client.ErrNotASigningKey)
 	case v.PublicKey == "":
 		return fmt.Errorf("%s version %d: %w", name, version, client.ErrNotASigningKey)
 	}
@@ -181,7 +181,7 @@ func publicPEM(v wire.KeyVersion) (string, error) {
 
 	raw, err := base64.StdEncoding.DecodeString(v.PublicKey)
 	if err != nil {
-		return "", fmt.Errorf("decode the public key: %w", err)
+		return "", fmt.Errorf("can't decode the public key from the server: %w", err)
 	}
 	if v.Name == wire.KeyEd25519 {
 		return spkiPEM(ed25519.PublicKey(raw))

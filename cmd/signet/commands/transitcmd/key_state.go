@@ -32,7 +32,7 @@ compromised, the next version replaces it without waiting for the lead time.`,
 	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
 		version, err := strconv.ParseUint(args[1], 10, 31)
 		if err != nil || version == 0 {
-			return cli.Usage(cmd, "VERSION is the number of a version, not "+cli.Printable(args[1]))
+			return cli.Usage(cmd, "VERSION must be a version number such as 2, not "+cli.Printable(args[1]))
 		}
 		key, err := t.SetKeyVersionState(ctx, args[0], int(version), args[2], *reason)
 		if cli.CodeOf(err) == wire.BadTransition {

@@ -43,10 +43,10 @@ func (o *output) canDiscard() bool { return *o.path != "" || o.c.StdoutIsFile() 
 // stream runs write, and discards its output if it fails and canDiscard. binary keeps the output from a terminal.
 func (o *output) stream(binary bool, write func(io.Writer) error) error {
 	if format, _ := o.c.Format(); format == "json" && (*o.path == "" || o.cmd.Flags().Changed("output") || o.cmd.Flags().Changed("field")) {
-		return cli.Usage(o.cmd, "a stream and the file of --out are bytes, not JSON; leave out --field, and use -o table")
+		return cli.Usage(o.cmd, "streams and --out write raw bytes, not JSON; omit --field, and use -o table")
 	}
 	if binary && *o.path == "" && o.c.ToTerminal() {
-		return cli.Usage(o.cmd, "a stream is binary: give --out FILE, or redirect it")
+		return cli.Usage(o.cmd, "an encrypted stream is binary data; add --out FILE, or redirect the output")
 	}
 	return o.c.WriteOutput(cli.Output{Path: *o.path, Discard: true}, write)
 }

@@ -99,7 +99,7 @@ func (p *proof) addVersion(ctx context.Context, t client.Transit, key string, ve
 	if version == 0 {
 		k, err := t.ReadKey(ctx, key)
 		if cli.CodeOf(err) == wire.PermissionDenied {
-			return "", cli.WithHints(err, "a plain signature doesn't name its key version; pass --key-version if you may not read the key")
+			return "", cli.WithHints(err, "a plain signature doesn't name its key version; pass --key-version if you don't have permission to read the key")
 		} else if err != nil {
 			return "", err
 		}

@@ -73,7 +73,7 @@ func (p *proof) readFile(c *cli.Env) error {
 	if err := p.set(string(text)); err != nil || p.plain != nil || strings.HasPrefix(*p.value, "vault:v") {
 		return err
 	}
-	hint := "it begins with vault:v"
+	hint := "the value must begin with vault:v"
 	switch format := signedfile.Identify(raw); {
 	case !p.mayBePlain:
 	case format.Name != "":

@@ -21,7 +21,7 @@ func askAndSign(
 		return out, err
 	}
 	if key.ApprovalRule == nil {
-		c.Note("warning: the key " + name + " has no approval rule, so nobody was asked")
+		c.Note("warning: the key " + name + " has no approval rule, so no approval was requested")
 		return t.Sign(ctx, name, req)
 	}
 	digest, err := signedDigest(key, req)

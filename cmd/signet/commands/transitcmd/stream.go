@@ -23,9 +23,9 @@ const (
 )
 
 var (
-	errStreamDamaged = cli.WithHints(errors.New("the stream was changed or cut off"), "nothing of it can be trusted; use another copy")
+	errStreamDamaged = cli.WithHints(errors.New("the encrypted stream was modified or truncated"), "discard any output, and use another copy of the encrypted file")
 	errStreamAsText  = cli.WithHints(errors.New("the stream was converted as if it were text, and cannot be decrypted"),
-		"PowerShell's > and some transfers do that: write a stream with --out, and copy it as binary")
+		"PowerShell's > and text-mode transfers cause this; write streams with --out, and transfer them in binary mode")
 )
 
 // A streamHeader is the first line of a stream.
@@ -56,7 +56,7 @@ func readStreamHeader(in *cli.Input) (streamHeader, error) {
 	case format == streamV1:
 		return streamHeader{format: format, ciphertext: rest}, nil
 	case format != streamV2:
-		return streamHeader{}, errors.New("the stream has a format that this program does not know; a newer one may")
+		return streamHeader{}, errors.New("this version of signet doesn't support the stream's format; try a newer version")
 	}
 	name, ciphertext, _ := strings.Cut(rest, " ")
 	if !slices.Contains([]binding{bindAAD, bindContext, bindRSA}, binding(name)) {

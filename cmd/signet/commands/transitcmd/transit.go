@@ -38,7 +38,7 @@ func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t cl
 		// Every command with two arguments takes a key and a file.
 		if len(args) == 2 && (args[0] == "-" || cli.IsFile(args[0])) && args[1] != "-" {
 			if _, err := os.Stat(savedtext.ExpandHome(args[1])); errors.Is(err, fs.ErrNotExist) {
-				return cli.UsageError("the second argument names no file, but the first does", "the key's name comes first, and the file second")
+				return cli.UsageError("the arguments seem to be in the wrong order, because only the first one is a file", "the key's name comes first, and the file second")
 			}
 		}
 		cl, err := c.Connect()
