@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -19,19 +20,36 @@ import (
 // rotationGrace is how long a step may be overdue before it is late. The scheduler needs some time.
 const rotationGrace = 15 * time.Minute
 
-// Inventory lists keys, late rotations, root tokens and this node's searches. It requires read and
-// sudo, and takes no query parameters.
-func (s *Service) Inventory(_ context.Context, c *node.Call, rawQuery string) (out wire.AuditInventory, err error) {
+// Inventory lists keys, late rotations, root tokens, and this node's searches. It requires read and sudo, and for
+// the keys' usage also on sys/audit/count. Errors are as for Search.
+func (s *Service) Inventory(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditInventory, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/audit/inventory", Need: needed}, func(*gate.Admission) error {
-		if rawQuery != "" {
-			return badRequest("this path takes no parameters")
+		q, err := parseInventoryQuery(rawQuery)
+		if err != nil {
+			return err
 		}
 		leave, err := s.enter(placeOf(c, false))
 		if err != nil {
 			return err
 		}
 		defer leave()
-		out = inventory(c.View.State, clock.Now().UTC())
+
+		if q.usage == "" {
+			out = inventory(c.View.State, clock.Now().UTC(), q)
+		} else {
+			out, err = s.inventoryWithUsage(ctx, c, q)
+		}
+		if err != nil || out.Usage.Next != "" {
+			return err
+		}
+
+		if q.mount != "" && c.View.Mounts().At(q.mount+"/") == nil {
+			c.Warnf("nothing is mounted at %s", quote(q.mount))
+		}
+		if q.detailed {
+			out.Keys, out.Totals = q.page(out.Keys)
+		}
+
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		out.Searches = s.searchers()
@@ -40,10 +58,11 @@ func (s *Service) Inventory(_ context.Context, c *node.Call, rawQuery string) (o
 	return out, err
 }
 
-func inventory(st *state.State, now time.Time) wire.AuditInventory {
+// inventory describes the state. It ignores the filters of q, because a key's usage depends on other keys' names.
+func inventory(st *state.State, now time.Time, q *inventoryQuery) wire.AuditInventory {
 	out := wire.AuditInventory{Time: now}
 	check := func(name, kind string, step state.Step, due int64) {
-		if due > 0 && now.Sub(timeOf(due)) > rotationGrace {
+		if !q.keysOnly && due > 0 && now.Sub(timeOf(due)) > rotationGrace {
 			out.LateRotations = append(out.LateRotations, wire.AuditLateRotation{Name: name, Kind: kind, Step: string(step), Due: timeOf(due)})
 		}
 	}
@@ -68,11 +87,21 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 				}
 			}
 			key.Reused = others > 0
+			if q.detailed {
+				key.AuditKeyDetails = keyDetails(st, k, issuer)
+			}
+			if q.usage == keyusage.ByVersion && q.matches(&key) {
+				key.Versions = keyVersions(st, k)
+			}
 			out.Keys = append(out.Keys, key)
 			step, due := nextStep(st, k, issuer)
 			check(key.Name, kind, step, due)
 		}
 	})
+	if q.keysOnly {
+		return out
+	}
+
 	if r := st.RotationNow(); !r.Disabled && r.Interval > 0 {
 		check("barrier", "barrier", state.StepRotate, st.TermSince+r.Interval)
 	}

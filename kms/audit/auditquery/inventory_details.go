@@ -1,0 +1,79 @@
+package auditquery
+
+import (
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+)
+
+// keyDetails describes a key, without its usage. issuer is nil for a transit key.
+func keyDetails(st *state.State, k *keystate.Key, issuer *issuerstate.Issuer) wire.AuditKeyDetails {
+	step, due := nextStep(st, k, issuer)
+	details := wire.AuditKeyDetails{
+		Mount:          st.Mounts().Find(k.Mount).Name(),
+		Type:           string(k.Type),
+		QuantumSafe:    wire.BoolOf(isQuantumSafe(k.Type)),
+		Description:    k.Labelled().Description, //nolint:misspell // the method's name
+		Tags:           k.Labelled().Tags,        //nolint:misspell // the method's name
+		Version:        int(k.SignerNumber()),
+		Rotating:       step == state.StepActivate,
+		NextRotation:   timeOf(due),
+		RotationPeriod: k.AutoRotate,
+	}
+
+	current := st.VersionOf(k, k.SignerNumber())
+	if current == nil {
+		return details
+	}
+
+	details.State = effectiveState(k, current)
+	hasLimit := current.Type.ShortNonce() && !k.Convergent
+	details.RotationDue = hasLimit && current.Encryptions >= keystate.MaxEncryptions/2
+	if current.Number > st.FirstVersion(k.Mount, k.Name) {
+		details.LastRotation = timeOf(max(current.Created, current.Activated))
+	}
+
+	if issuer != nil {
+		details.Type = string(current.Type)
+		details.Algorithm = issuer.AlgOf(current)
+		details.RotationPeriod = issuer.Period
+		details.QuantumSafe = wire.BoolOf(isQuantumSafe(current.Type) && !hasClassicalVersion(st, k))
+	}
+	return details
+}
+
+func effectiveState(k *keystate.Key, v *keystate.KeyVersion) string {
+	switch active := v.State == keystate.Active; {
+	case active && v.Exhausted() && !k.Convergent:
+		return "exhausted"
+	case active && v.PublicOnly():
+		return "public key only"
+	}
+	return string(v.State)
+}
+
+// isQuantumSafe lists the safe types, so that a new type isn't called safe by default.
+func isQuantumSafe(t keystate.KeyType) bool { return t.MLDSA() || t.AEAD() || t == keystate.HMAC }
+
+// hasClassicalVersion reports whether a version that isn't quantum-safe can verify tokens, now or later.
+func hasClassicalVersion(st *state.State, k *keystate.Key) (found bool) {
+	st.EachVersion(k, func(v *keystate.KeyVersion) {
+		usable := v.State != keystate.Compromised && v.State != keystate.Destroyed
+		if usable && !isQuantumSafe(v.Type) {
+			found = true
+		}
+	})
+	return found
+}
+
+func keyVersions(st *state.State, k *keystate.Key) (versions []wire.AuditKeyVersion) {
+	st.EachVersion(k, func(v *keystate.KeyVersion) {
+		versions = append(versions, wire.AuditKeyVersion{
+			Version: int(v.Number),
+			State:   string(v.State),
+			Created: timeOf(v.Created),
+		})
+	})
+	return versions
+}
