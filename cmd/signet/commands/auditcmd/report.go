@@ -20,7 +20,7 @@ type report struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 	wire.AuditCoverage
-	KeysByUse     []*keyUse                `json:"keys_by_use"`
+	KeysByUse     []wire.AuditKeyUse       `json:"keys_by_use"`
 	UnusedKeys    []unusedKey              `json:"unused_keys"`
 	LateRotations []wire.AuditLateRotation `json:"late_rotations"`
 	RootTokens    []wire.AuditRootToken    `json:"root_tokens"`
@@ -31,6 +31,9 @@ type report struct {
 	ApprovedSignatures []*approvedTally `json:"approved_signatures"`
 
 	SharedKeys []wire.SharedKey `json:"shared_keys,omitzero"` // nil if the server is too old to report them
+
+	Keys    []wire.AuditKey `json:"keys,omitzero"` // nil if the server is too old to describe them
+	Changes []callerTally   `json:"changes"`
 }
 
 // callerTally counts one caller's requests of one kind.
@@ -44,21 +47,40 @@ type callerTally struct {
 
 func newReportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "report", Short: "report key usage, unused keys, overdue rotations, tokens, and denied requests",
+		Use: "report", Short: "report the key inventory, key usage, tokens, changes, and denied requests",
 		Long: `Prints a report for a period of time. It shows how often each key was used,
 which keys weren't used, and how many tokens and denied requests each caller
 had. It also lists the rotations that are overdue now, and the root tokens that
 exist now. For keys that need approval, it shows the rules and who approved
 whose signatures. If a transit key has the same private key as an issuer, the
-report lists it under "shared keys".
+report lists it under "shared keys". It ends with the key inventory and the
+number of changes that each caller made.
+
+The inventory covers all mounts and issuers. It shows each key's type, whether
+it is quantum-safe, its owner, age, rotations, last use, and approval rule. To
+print only the inventory, pass --keys, or a flag that selects or sorts keys.
+The period then defaults to 90 days instead of 30.
 
 Exits with 5 if records may be missing from the result. Requires read and sudo
 on sys/audit/count and sys/audit/inventory.`,
-		Example: `  signet audit report --since 30d -o csv > report.csv`,
+		Example: `  signet audit report --since 30d -o csv > report.csv
+  signet audit report --keys -o csv > keys.csv
+  signet audit report --only unused
+  signet audit report --key orders`,
 	}
 	flags := &filterFlags{since: "30d"}
 	flags.addScope(cmd)
+	inventory := addInventoryFlags(cmd, flags)
+	cmd.PreRun = func(*cobra.Command, []string) {
+		if inventory.given() && !cmd.Flags().Changed("since") {
+			flags.since = "" // the server's default
+		}
+	}
 	return action(c, cmd, flags, func(ctx context.Context, r *run) error {
+		if inventory.given() {
+			return r.reportKeys(ctx, inventory.query)
+		}
+
 		rep, err := r.buildReport(ctx)
 		if err != nil {
 			return err
@@ -71,17 +93,14 @@ on sys/audit/count and sys/audit/inventory.`,
 }
 
 func (r *run) buildReport(ctx context.Context) (*report, error) {
-	inventory, err := r.sys.AuditInventory(ctx)
+	rep, keys, err := r.startReport(ctx)
 	if err != nil {
 		return nil, err
 	}
-	rep := &report{From: r.filter.From, To: cmp.Or(r.filter.To, inventory.Time), LateRotations: inventory.LateRotations, RootTokens: inventory.RootTokens}
-	rep.SharedKeys = inventory.SharedKeys
-	uses := keyUses{}
-	if err := r.countUses(ctx, rep, uses); err != nil {
+	if err := r.addApprovals(ctx, rep, keys); err != nil {
 		return nil, err
 	}
-	if err := r.addApprovals(ctx, rep, inventory.Keys); err != nil {
+	if err := r.addChanges(ctx, rep); err != nil {
 		return nil, err
 	}
 	// count does nothing after an error.
@@ -108,14 +127,24 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 	for _, g := range byCaller(count("refused", "", "fields.role", "who", "operation", "code")) {
 		rep.Refusals = append(rep.Refusals, callerTally{Who: g.Values[0], Operation: g.Values[1], Code: g.Values[2], AuditTally: g.AuditTally})
 	}
-	rep.addKeys(inventory, uses, len(r.filter.Nodes) > 0 || r.filter.SkipRemoved)
 	return rep, err
 }
 
-func (r *run) countUses(ctx context.Context, rep *report, uses keyUses) error {
+// addChanges counts the successful changes to keys, access, and the cluster.
+func (r *run) addChanges(ctx context.Context, rep *report) error {
 	f := r.filter
-	f.Outcome, f.Kind = "ok", "use"
-	return r.countPages(ctx, rep, f, []string{"operation", "key", "fields.encrypted_key", "mount"}, uses.add)
+	f.Outcome = "ok"
+	f.Kind = "change"
+	counts, err := r.sys.CountAudit(ctx, f, []string{"fields.role", "who", "operation"}, 0)
+	if err != nil {
+		return err
+	}
+
+	rep.extend(counts)
+	for _, g := range byCaller(counts.Groups) {
+		rep.Changes = append(rep.Changes, callerTally{Who: g.Values[0], Operation: g.Values[1], AuditTally: g.AuditTally})
+	}
+	return nil
 }
 
 // countPages passes each page of a count to add, because there may be more groups than a sum of counts keeps.

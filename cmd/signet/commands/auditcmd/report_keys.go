@@ -2,22 +2,14 @@ package auditcmd
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
-	"maps"
-	"path"
-	"slices"
-	"strings"
-	"time"
 
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
 )
-
-// keyUse counts the successful cryptographic operations with one key.
-type keyUse struct {
-	Name       string           `json:"name"`
-	Operations map[string]int64 `json:"operations"` // operation → items
-	wire.AuditTally
-}
 
 // unusedKey is a key for which no use was found.
 type unusedKey struct {
@@ -32,106 +24,89 @@ const (
 	notInLogs      = "no use in the logs that were read"
 )
 
-// clockSlack is more than the clocks of a working cluster differ.
-const clockSlack = time.Minute
+// readInventory asks for the usage in the command's period.
+func (r *run) readInventory(ctx context.Context, q client.InventoryQuery) (wire.AuditInventory, error) {
+	q.From = r.filter.From
+	q.To = r.filter.To
+	q.Nodes = r.filter.Nodes
+	q.SkipRemoved = r.filter.SkipRemoved
 
-// keyUses maps a key's name, with the path that its records have, to its use.
-type keyUses map[string]*keyUse
-
-// add adds groups of the kind "use". Their values are an operation, its two keys and its mount: an
-// encrypted JWT uses the issuer's key and a transit key.
-func (uses keyUses) add(groups []wire.AuditGroup) {
-	for _, g := range groups {
-		operation, mount := g.Values[0], g.Values[3]
-		if operation == "jwt/grant/replace" { // signs nothing
-			continue
-		}
-		for _, name := range g.Values[1:3] {
-			if name == "" {
-				continue
-			}
-			if mount != "transit" && strings.HasPrefix(operation, "transit/") {
-				name = mount + "/" + name
-			}
-			use := uses.of(name)
-			use.Add(g.AuditTally)
-			use.Operations[operation] += g.Items
-		}
-	}
+	show := r.Progress()
+	q.Progress = func(percent int) { show(fmt.Sprintf("counting key usage: %d%%", percent), 0, 0) }
+	return r.sys.KeyInventory(ctx, q)
 }
 
-func (uses keyUses) of(name string) *keyUse {
-	if uses[name] == nil {
-		uses[name] = &keyUse{Name: name, Operations: map[string]int64{}}
+// startReport returns a report with the parts that come from the inventory, and all keys.
+func (r *run) startReport(ctx context.Context) (*report, []wire.AuditKey, error) {
+	inventory, err := r.readInventory(ctx, client.InventoryQuery{Usage: keyusage.ByOperation})
+	oldServer := errors.Is(err, client.ErrNoKeyInventory)
+	if oldServer {
+		r.Note("warning: " + err.Error() + "; the report omits that section")
+		inventory, err = r.inventoryOfOldServer(ctx)
 	}
-	return uses[name]
+	if err != nil {
+		return nil, nil, err
+	}
+
+	rep := &report{
+		From:          inventory.Usage.From,
+		To:            inventory.Usage.To,
+		AuditCoverage: inventory.Usage.AuditCoverage,
+		KeysByUse:     inventory.Usage.Uses,
+		UnusedKeys:    unusedKeys(inventory),
+		LateRotations: inventory.LateRotations,
+		RootTokens:    inventory.RootTokens,
+		SharedKeys:    inventory.SharedKeys,
+	}
+	if !oldServer {
+		rep.Keys = inventory.Keys
+	}
+	return rep, inventory.Keys, nil
 }
 
-// atPathSince returns the time from which records with k's name are certainly k's.
-func atPathSince(k wire.AuditKey) time.Time { return cmp.Or(k.Moved, k.Created) }
+// inventoryOfOldServer does the counting that a server before 0.7.0 leaves to its clients.
+func (r *run) inventoryOfOldServer(ctx context.Context) (wire.AuditInventory, error) {
+	inventory, err := r.sys.AuditInventory(ctx)
+	if err != nil {
+		return inventory, err
+	}
 
-// followMoves gives each moved key its uses under earlier paths, if no other key can have had them.
-// It returns the uses whose key remains in doubt, by the name without a path.
-func (uses keyUses) followMoves(keys []wire.AuditKey) map[string]wire.AuditTally {
-	holders, heirs := make(map[string]*wire.AuditKey, len(keys)), map[string]string{}
-	for i, k := range keys {
-		if holders[k.Name] = &keys[i]; !k.Moved.IsZero() && !k.Reused {
-			heirs[path.Base(k.Name)] = k.Name
-		}
+	f := r.filter
+	f.Outcome = "ok"
+	f.Kind = "use"
+	f.Exclude = []string{"operation:" + keyusage.NotAUse}
+	var counts keyusage.Counts
+	var counted report
+	if err := r.countPages(ctx, &counted, f, keyusage.Columns(keyusage.ByOperation), counts.Add); err != nil {
+		return inventory, err
 	}
-	doubtful := map[string]wire.AuditTally{}
-	for _, name := range slices.Collect(maps.Keys(uses)) {
-		use, holder, base := uses[name], holders[name], path.Base(name)
-		switch {
-		case holder == nil && heirs[base] != "":
-			heir := uses.of(heirs[base])
-			heir.Add(use.AuditTally)
-			for operation, items := range use.Operations {
-				heir.Operations[operation] += items
-			}
-			delete(uses, name)
-		case holder == nil || holder.Reused && use.First.Before(atPathSince(*holder)):
-			sum := doubtful[base]
-			sum.Add(use.AuditTally)
-			doubtful[base] = sum
-		}
-	}
-	return doubtful
+
+	assumeRecentMoves(&inventory)
+	inventory.Usage = wire.AuditUsage{From: f.From, To: cmp.Or(f.To, inventory.Time), AuditCoverage: counted.AuditCoverage}
+	counts.Apply(&inventory, len(f.Nodes) > 0 || f.SkipRemoved)
+	inventory.Usage.Uses = counts.Uses()
+	return inventory, nil
 }
 
-// addKeys sets KeysByUse, most used first, and UnusedKeys. A key is "never used" only if every node's
-// log covers its whole life: a younger log may have replaced one that had a use.
-func (rep *report) addKeys(inventory wire.AuditInventory, uses keyUses, nodesLeftOut bool) {
+// assumeRecentMoves makes the safest assumption for a server that doesn't say when a mount was moved.
+func assumeRecentMoves(inventory *wire.AuditInventory) {
 	for i, k := range inventory.Keys {
-		if k.FormerName != "" && k.Moved.IsZero() { // from a node of an earlier release
-			inventory.Keys[i].Moved, inventory.Keys[i].Reused = inventory.Time, true
+		if k.FormerName != "" && k.Moved.IsZero() {
+			inventory.Keys[i].Moved = inventory.Time
+			inventory.Keys[i].Reused = true
 		}
 	}
-	doubtful := uses.followMoves(inventory.Keys)
-	rep.KeysByUse = slices.SortedFunc(maps.Values(uses), func(a, b *keyUse) int {
-		return cmp.Or(cmp.Compare(b.Items, a.Items), strings.Compare(a.Name, b.Name))
-	})
-	var inDoubt []string
+}
+
+func unusedKeys(inventory wire.AuditInventory) (unused []unusedKey) {
+	findings := map[string]string{wire.UsageNever: neverUsed, wire.UsageUnused: unusedInPeriod}
+	end := inventory.Usage.To
+
 	for _, k := range inventory.Keys {
-		use := uses[k.Name]
-		if use != nil && !(k.Reused && use.Last.Before(atPathSince(k))) || !k.Created.Before(rep.To) && rep.To.Before(inventory.Time) {
-			continue
+		createdLater := end.Before(inventory.Time) && !k.Created.Before(end)
+		if k.Usage.Status != wire.UsageUsed && !createdLater {
+			unused = append(unused, unusedKey{k, cmp.Or(findings[k.Usage.Status], notInLogs)})
 		}
-		born := k.Created.Add(-clockSlack)
-		beginsLate := func(n wire.AuditNode) bool { return n.Oldest.After(k.Created) && n.Oldest.After(rep.From) }
-		finding := neverUsed
-		switch d := doubtful[path.Base(k.Name)]; {
-		case d.First.Before(k.Moved) && d.Last.After(born):
-			finding, inDoubt = notInLogs, append(inDoubt, k.Name)
-		case rep.Incomplete || nodesLeftOut || use != nil && use.Last.After(born) || slices.ContainsFunc(rep.Nodes, beginsLate):
-			finding = notInLogs
-		case k.Created.Before(rep.From) || rep.To.Before(inventory.Time):
-			finding = unusedInPeriod
-		}
-		rep.UnusedKeys = append(rep.UnusedKeys, unusedKey{k, finding})
 	}
-	if len(inDoubt) > 0 {
-		rep.Incomplete, rep.Caveats = true, append(rep.Caveats, fmt.Sprintf("%d of the unused keys, such as %s, may have been used before their mount "+
-			"was moved or undeleted, because other keys have had the same name; search by their kids, or ask for a later time", len(inDoubt), inDoubt[0]))
-	}
+	return unused
 }

@@ -25,7 +25,7 @@ func sectionOf[T any](title string, columns cli.Row, items []T, row func(T) cli.
 	return s
 }
 
-func (rep *report) sections() []section {
+func (rep *report) sections(inventory func([]wire.AuditKey) section) []section {
 	verdict := "complete"
 	if rep.Incomplete {
 		verdict = "INCOMPLETE"
@@ -39,7 +39,7 @@ func (rep *report) sections() []section {
 	sections := []section{
 		{"period", []cli.Row{{"from", "to", "finding"}, {rep.From, rep.To, verdict}}},
 		logs,
-		sectionOf("keys by use", cli.Row{"name", "requests", "items", "last", "operation"}, rep.KeysByUse, func(k *keyUse) cli.Row {
+		sectionOf("keys by use", cli.Row{"name", "requests", "items", "last", "operation"}, rep.KeysByUse, func(k wire.AuditKeyUse) cli.Row {
 			var operations []string
 			for _, name := range slices.Sorted(maps.Keys(k.Operations)) {
 				operations = append(operations, fmt.Sprintf("%s %d", name, k.Operations[name]))
@@ -68,7 +68,13 @@ func (rep *report) sections() []section {
 	if len(rep.SharedKeys) > 0 {
 		sections = append(sections, sharedKeysSection(rep.SharedKeys))
 	}
-	return sections
+	if rep.Keys != nil {
+		sections = append(sections, inventory(rep.Keys))
+	}
+	changes := sectionOf("changes", cli.Row{"who", "operation", "requests", "last"}, rep.Changes, func(t callerTally) cli.Row {
+		return cli.Row{t.Who, t.Operation, t.Requests, t.Last}
+	})
+	return append(sections, changes)
 }
 
 // sharedKeysSection has a row for each version of a transit key that can sign an issuer's tokens.
@@ -92,9 +98,13 @@ func (r *run) printReport(rep *report) error {
 	case formatJSON:
 		return r.PrintJSON(rep)
 	case formatCSV:
-		return r.printRows(oneTable(rep.sections()))
+		return r.printRows(oneTable(rep.sections(inventorySection)))
 	}
-	for i, s := range rep.sections() {
+	for i, s := range rep.sections(inventorySummary) {
+		if r.ToTerminal() {
+			clearer := map[string]string{"tokens made": "tokens created", "refusals": "denied and rejected requests"}
+			s.title = cmp.Or(clearer[s.title], s.title)
+		}
 		heading := strings.Repeat("\n", min(i, 1)) + s.title + ":"
 		if len(s.rows) == 1 {
 			heading += " none"

@@ -13,9 +13,18 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
+
+func reportOfOneUse(inventory wire.AuditInventory, use wire.AuditGroup, nodesLeftOut bool) *report {
+	var counts keyusage.Counts
+	counts.Add([]wire.AuditGroup{use})
+	assumeRecentMoves(&inventory)
+	counts.Apply(&inventory, nodesLeftOut)
+	return &report{AuditCoverage: inventory.Usage.AuditCoverage, KeysByUse: counts.Uses(), UnusedKeys: unusedKeys(inventory)}
+}
 
 func TestUsesBelongToTheKeyThatHadTheName(t *testing.T) {
 	t.Parallel()
@@ -41,9 +50,11 @@ func TestUsesBelongToTheKeyThatHadTheName(t *testing.T) {
 		"the successor was used":     {[]wire.AuditKey{moved, successor}, "team", 7, "used team/web;us/web never used;"},
 		"from an earlier release":    {[]wire.AuditKey{{Name: "us/web", FormerName: "eu/web"}}, "team", 3, "used team/web;us/web " + notInLogs + ";incomplete"},
 	} {
-		uses, rep, got := keyUses{}, &report{To: at(9)}, ""
-		uses.add([]wire.AuditGroup{{Values: []string{"transit/sign", "web", "", tc.mount}, AuditTally: wire.AuditTally{Items: 1, First: at(tc.hour), Last: at(tc.hour)}}})
-		rep.addKeys(wire.AuditInventory{Time: at(9), Keys: tc.keys}, uses, false)
+		tally := wire.AuditTally{Items: 1, First: at(tc.hour), Last: at(tc.hour)}
+		inventory := wire.AuditInventory{Time: at(9), Keys: tc.keys, Usage: wire.AuditUsage{To: at(9)}}
+		rep := reportOfOneUse(inventory, wire.AuditGroup{Values: []string{tc.mount, "web", ""}, AuditTally: tally}, false)
+
+		got := ""
 		for _, use := range rep.KeysByUse {
 			got += "used " + use.Name + ";"
 		}
@@ -59,17 +70,23 @@ func TestUsesBelongToTheKeyThatHadTheName(t *testing.T) {
 	}
 }
 
-// pagedServer has five keys. Each page of a count of uses has a signature of one of the first four, and of k0.
+// pagedServer acts like release 0.6.0, and has five keys.
+// Each page of a count of uses has a signature of one of the first four, and of k0.
 func pagedServer(t *testing.T) *run {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var data any = wire.AuditCounts{}
 		if strings.HasSuffix(r.URL.Path, "/inventory") {
+			if r.URL.RawQuery != "" {
+				w.WriteHeader(http.StatusBadRequest)
+				_ = json.MarshalWrite(w, map[string]any{"code": wire.BadRequest, "errors": []string{"this path takes no parameters"}})
+				return
+			}
 			data = wire.AuditInventory{Time: time.Now(), Keys: []wire.AuditKey{{Name: "k0"}, {Name: "k1"}, {Name: "k2"}, {Name: "k3"}, {Name: "k4"}}}
 		} else if r.FormValue("kind") == "use" {
 			n, _ := strconv.Atoi(r.FormValue("after"))
 			page := wire.AuditCounts{Total: wire.AuditTally{Items: 2}}
 			for _, key := range []int{0, n} {
-				page.Groups = append(page.Groups, wire.AuditGroup{Values: []string{"transit/sign", fmt.Sprint("k", key), "", "transit"}, AuditTally: wire.AuditTally{Items: 1}})
+				page.Groups = append(page.Groups, wire.AuditGroup{Values: []string{"transit", fmt.Sprint("k", key), "", "transit/sign"}, AuditTally: wire.AuditTally{Items: 1}})
 			}
 			if n < 3 {
 				page.Next = strconv.Itoa(n + 1)
