@@ -176,11 +176,12 @@ type Wrapper interface {
 	Wrap(ctx context.Context, key []byte) (wire.KeyImport, error)
 }
 
-// NoteImported reminds the user to destroy the file after an import.
+// NoteImported tells the user when it is safe to delete the original, which may be the only copy of the key.
 func NoteImported(c *cli.Env, file string) {
+	original := cli.Printable(file)
 	if file == "-" {
-		c.Note("the key is imported; destroy its source now, and its copies and backups")
-		return
+		original = "the original"
 	}
-	c.Note("the key is imported; destroy " + cli.Printable(file) + " now, and its copies and backups")
+	c.Note("the key is imported; before you delete " + original + " and its copies, verify that the key works " +
+		"with your existing data, and save a backup with: signet operator snapshot save FILE")
 }

@@ -37,15 +37,15 @@ func keyTypes() []string {
 }
 
 // onKey sets up a command whose only argument is a key name. The command runs the callback and
-// prints the key that the callback returns.
-func onKey(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error)) *cobra.Command {
+// prints the key that the callback returns. done says what the command did.
+func onKey(c *cli.Env, cmd *cobra.Command, done func(wire.KeyData) string, do func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("NAME")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		key, err := do(ctx, t, args[0])
 		if err != nil {
 			return err
 		}
-		return c.Print(key, keyTable(key))
+		return printChangedKey(c, key, done(key))
 	})
 }
 
@@ -65,7 +65,7 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		{Name: "convergent_encryption", Flag: "convergent", Help: "with --derived, encrypt equal plaintexts to equal ciphertexts"},
 		{Name: "key_size", Arg: "bytes"},
 	})
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), saying("key %s is ready"), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if err := apply(ctx); err != nil {
 			return wire.KeyData{}, err
 		}
@@ -126,6 +126,9 @@ func newKeyListCommand(c *cli.Env) *cobra.Command {
 		if *deleted {
 			return listDeleted(ctx, c, t)
 		}
+		if showsTableToPerson(c) {
+			return listForTerminal(ctx, c, t)
+		}
 		names, err := t.ListKeys(ctx)
 		if err != nil {
 			return err
@@ -139,7 +142,7 @@ func newKeyRotateCommand(c *cli.Env) *cobra.Command {
 		Long: `Creates a new version of a key. The new version starts to sign and encrypt
 immediately, or after the key's rotation lead time if you have set one. Older
 versions still verify and decrypt.`}
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), describeRotation, func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		return t.RotateKey(ctx, name)
 	})
 }
@@ -159,7 +162,7 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 		{Name: "auto_rotate_period", Help: "the time between automatic rotations, such as 30d, or 0 to turn them off"},
 	})
 	noTags := cmd.Flags().Bool("no-tags", false, "remove all tags")
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), saying("updated the settings of key %s"), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if err := apply(ctx); err != nil {
 			return wire.KeyData{}, err
 		}

@@ -2,6 +2,7 @@ package transitcmd
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
+
+const lossOfKey = "\nafter that, Signet can never decrypt or verify anything that the key encrypted or signed"
 
 func newKeyDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
@@ -24,24 +27,32 @@ seven days by default. Until then, you can restore it with
 capability.
 
 --now destroys the key immediately, even if it is already deleted. This can't be
-undone: the key can never sign again, and its ciphertexts can't be decrypted.`,
+undone: the key can never sign again, and its ciphertexts can't be decrypted.
+
+At a terminal, the command shows the key's last use and asks you to confirm.`,
 		Example: "  signet key delete web\n  signet key delete web --grace 30d\n  signet key delete web --now --yes",
 	}
 	f := cmd.Flags()
 	var grace wire.Duration
 	f.Var(cli.DurationFlag{To: &grace}, "grace", "how long the key can still be undeleted, such as 24h or 30d (default: 7d)")
 	now := f.Bool("now", false, "destroy the key immediately and permanently")
-	yes := f.Bool("yes", false, "with --now: skip the confirmation prompt")
+	confirmer := cli.NewConfirmer(c, cmd)
 	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
 		switch {
 		case *now && grace.Set:
 			return cli.Usage(cmd, "use either --grace or --now, but not both")
 		case grace.Set && grace.Value == 0:
 			return cli.Usage(cmd, "a grace period of 0 destroys the key immediately; if you want that, use --now")
-		case *yes && !*now:
-			return cli.Usage(cmd, "--yes requires --now")
 		case *now:
-			return destroyKey(ctx, c, t, args[0], *yes)
+			return destroyKey(ctx, c, cmd, t, args[0])
+		}
+
+		err := confirmer.Ask(ctx, args[0], func() string {
+			return "this disables the key " + cli.Printable(args[0]) + " now, and destroys it after the grace period " +
+				"unless you undelete it" + lossOfKey + keyLastUse(ctx, c, cmd, args[0])
+		})
+		if err != nil {
+			return err
 		}
 		return deleteKey(ctx, c, t, args[0], grace)
 	})
@@ -71,12 +82,14 @@ func deleteKey(ctx context.Context, c *cli.Env, t client.Transit, name string, g
 }
 
 // destroyKey permanently destroys a key, after confirmation.
-func destroyKey(ctx context.Context, c *cli.Env, t client.Transit, name string, confirmed bool) error {
+func destroyKey(ctx context.Context, c *cli.Env, cmd *cobra.Command, t client.Transit, name string) error {
+	confirmed := cmd.Flag("yes").Value.String() == "true"
 	if !confirmed && !c.Interactive() {
 		return cli.UsageError("--now destroys the key permanently, and there is no terminal to confirm on", "confirm with: --now --yes")
 	}
 	if !confirmed {
-		if err := c.Confirm(ctx, "this destroys the key "+cli.Printable(name)+" with all its versions, permanently", name); err != nil {
+		effect := "this permanently destroys the key " + cli.Printable(name) + " with all of its versions" + lossOfKey
+		if err := c.Confirm(ctx, effect+keyLastUse(ctx, c, cmd, name), name); err != nil {
 			return err
 		}
 	}
@@ -90,7 +103,7 @@ func newKeyUndeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "undelete NAME", Short: "restore a deleted key",
 		Long: `Restores a deleted key with all of its versions. To see which keys you can
 restore, run "signet key list --deleted".`}
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), saying("undeleted key %s"), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		return t.UndeleteKey(ctx, name)
 	})
 }
@@ -100,13 +113,31 @@ func newKeyTrimCommand(c *cli.Env) *cobra.Command {
 		Use: "trim NAME --min-available-version N", Short: "erase the oldest versions of a key permanently",
 		Long: `Permanently erases the versions of a key that are below N. First take them out
 of use with "signet key config": N can't be greater than the key's minimum
-decryption version or its minimum encryption version.`,
+decryption version or its minimum encryption version.
+
+At a terminal, the command shows their last use and asks you to confirm.`,
 		Example: "  signet key config web --min-decryption-version 3 --min-encryption-version 3\n  signet key trim web --min-available-version 3",
 	}
 	from := cmd.Flags().Int("min-available-version", 0, "the oldest version `N` to keep (required)")
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	confirmer := cli.NewConfirmer(c, cmd)
+	done := func(key wire.KeyData) string {
+		return fmt.Sprintf("trimmed key %s; its oldest version is now %d", key.Name, key.MinAvailableVersion)
+	}
+	return onKey(c, cli.Idempotent(cmd), done, func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if *from < 1 {
 			return wire.KeyData{}, cli.Usage(cmd, "--min-available-version is required, and must be at least 1")
+		}
+
+		err := confirmer.Ask(ctx, name, func() string {
+			if *from == 1 {
+				return ""
+			}
+			return fmt.Sprintf("this permanently erases all versions of the key %s below version %d\n"+
+				"after that, Signet can never decrypt or verify anything that they encrypted or signed",
+				cli.Printable(name), *from) + versionsLastUse(ctx, c, cmd, name, 1, *from-1)
+		})
+		if err != nil {
+			return wire.KeyData{}, err
 		}
 		return t.TrimKey(ctx, name, *from)
 	})

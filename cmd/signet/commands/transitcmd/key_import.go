@@ -96,9 +96,10 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		if err := label.confirm(ctx, t, key, key.LatestVersion); err != nil {
 			return err
 		}
-		if !*public {
-			keyfile.NoteImported(c, args[1])
+		if *public {
+			return printChangedKey(c, key, "imported the public key into "+key.Name)
 		}
+		keyfile.NoteImported(c, args[1])
 		return c.Print(key, keyTable(key))
 	})
 }
@@ -156,9 +157,10 @@ version, or to the one in --key-version.
 		if err := label.confirm(ctx, t, key, cmp.Or(*version, key.LatestVersion)); err != nil {
 			return err
 		}
-		if !*public {
-			keyfile.NoteImported(c, args[1])
+		if *public {
+			return printChangedKey(c, key, "imported the public key into "+key.Name)
 		}
+		keyfile.NoteImported(c, args[1])
 		return c.Print(key, keyTable(key))
 	})
 }

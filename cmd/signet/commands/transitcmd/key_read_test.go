@@ -51,7 +51,7 @@ func TestReadAllWalksThePages(t *testing.T) {
 	pages = 0
 	var stderr bytes.Buffer
 	newest, err := readNewest(context.Background(), &cli.Env{Stderr: &stderr}, cl.Transit(""), "web")
-	if err != nil || len(newest.Keys) != 100 || pages != 1 || stderr.String() != "signet: the newest 100 of 2101 versions; see all with --all-versions\n" {
+	if err != nil || len(newest.Keys) != 100 || pages != 1 || stderr.String() != "signet: showing the newest 100 of 2101 versions; see all with --all-versions\n" {
 		t.Errorf("%d versions in %d pages, %v; %q", len(newest.Keys), pages, err, stderr.String())
 	}
 }

@@ -2,7 +2,9 @@ package transitcmd
 
 import (
 	"context"
+	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -25,15 +27,34 @@ func newKeyStateCommand(c *cli.Env) *cobra.Command {
 
 If the latest version can't sign, Signet doesn't fall back to an older one.
 Rotate the key to get a new version. If you mark the version in use as
-compromised, the next version replaces it without waiting for the lead time.`,
+compromised, the next version replaces it without waiting for the lead time.
+
+You can't undo retired, compromised, or destroyed. At a terminal, the command
+shows the version's last use and asks you to confirm these states.`,
 		Example: "  signet key state web 3 suspended --reason 'under inquiry'\n  signet key state web 3 active",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
+	confirmer := cli.NewConfirmer(c, cmd)
 	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
 		version, err := strconv.ParseUint(args[1], 10, 31)
 		if err != nil || version == 0 {
 			return cli.Usage(cmd, "VERSION must be a version number such as 2, not "+cli.Printable(args[1]))
 		}
+
+		state := strings.ToLower(strings.TrimSpace(args[2]))
+		subject := fmt.Sprintf("version %d of the key %s", version, cli.Printable(args[0]))
+		err = confirmer.Ask(ctx, args[0], func() string {
+			effect := permanentEffect(subject, state)
+			if effect == "" {
+				return ""
+			}
+			return effect + currentVersionWarning(ctx, t, args[0], int(version)) +
+				versionsLastUse(ctx, c, cmd, args[0], int(version), int(version))
+		})
+		if err != nil {
+			return err
+		}
+
 		key, err := t.SetKeyVersionState(ctx, args[0], int(version), args[2], *reason)
 		if cli.CodeOf(err) == wire.BadTransition {
 			return withStateHints(err, args, cmd.Flag("mount").Value.String())
@@ -41,8 +62,32 @@ compromised, the next version replaces it without waiting for the lead time.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(key, keyTable(key))
+		return printChangedKey(c, key, subject+" is now "+state)
 	})
+}
+
+// permanentEffect says what is lost when a version enters a state. It returns "" if the change can be undone.
+func permanentEffect(version, state string) string {
+	const loss = "\nafter that, Signet can never decrypt or verify anything that this version encrypted or signed"
+	switch state {
+	case "retired":
+		return "this permanently retires " + version + "\nit will still decrypt and verify, but can never encrypt or sign again"
+	case "compromised":
+		return "this permanently marks " + version + " as compromised" + loss +
+			"\nif you aren't sure, use the state suspended, which you can undo"
+	case "destroyed":
+		return "this permanently erases " + version + loss
+	}
+	return ""
+}
+
+// currentVersionWarning helps to catch a mistyped version. It returns "" if the user can't read the key.
+func currentVersionWarning(ctx context.Context, t client.Transit, name string, version int) string {
+	key, err := t.ReadKeyNewest(ctx, name, 1)
+	if err != nil || key.DefaultVersion != version {
+		return ""
+	}
+	return fmt.Sprintf("\nwarning: version %d is the current version, which new requests use", version)
 }
 
 // withStateHints adds suggested commands to the error from changing a key version's state. It

@@ -23,13 +23,16 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 			{"min available version", key.MinAvailableVersion},
 			{"min decryption version", key.MinDecryptionVersion},
 			{"min encryption version", key.MinEncryptionVersion},
-			{"rotates itself every", cli.Seconds(key.AutoRotatePeriod, "never")},
+			{"rotates itself every", rotationPeriod(key, wire.Int{})},
 			{"a new version waits", cli.Seconds(key.RotationLeadTime, "no, it signs at once")},
 			{"deletion allowed", key.DeletionAllowed},
 			{"can", strings.Join(abilities(key), ", ")},
 		}
 		if key.Issuer != "" {
-			rows[len(rows)-1] = cli.Row{"serves", "the issuer " + key.Issuer + ", and nothing else"}
+			rows[len(rows)-1] = cli.Row{"serves", cli.Variant{
+				Piped:    "the issuer " + key.Issuer + ", and nothing else",
+				Terminal: "the issuer " + key.Issuer,
+			}}
 		}
 		for _, label := range [][2]string{{"description", key.Description}, {"owner", key.Owner}, {"tags", strings.Join(tagList(key.Tags), ", ")}} {
 			if label[1] != "" {
