@@ -1,7 +1,7 @@
 // Counts how keys were used, from the audit log.
 import { usePermitted } from "./actions.js";
 import { lacksOf, readPage } from "./pages.js";
-import { minuteOf, now, relative } from "./time.js";
+import { minuteOf, now } from "./time.js";
 
 const hour = 3_600_000, day = 24 * hour, mostPages = 10;
 
@@ -24,16 +24,14 @@ async function countSince(from, period, { timed, ...filters }, signal) {
 }
 
 /**
- * Counts once, and combines the results of the queries. The data is { groups, from, period, missing }, where `missing` has
+ * Counts once. The data is { groups, from, period, missing }, where `missing` has
  * a sentence for each reason why the counts may be too low. With `timed`, a query's groups are split by the period's steps.
  */
-export function useCounts(period, ...queries) {
+export function useCounts(period, query) {
   return usePermitted(["sys/audit/count", "read", "sudo"], async (signal) => {
     const from = (Math.floor(now() / period.step) - period.length + 1) * period.step;
-    const results = await Promise.all(queries.map((query) => countSince(from, period, query, signal)));
-    const all = (name) => results.flatMap((result) => result[name]);
-    return { groups: all("groups"), from, period, missing: all("missing") };
-  }, queries);
+    return { ...await countSince(from, period, query, signal), from, period };
+  }, [query]);
 }
 
 export const requestsIn = (groups) => groups.reduce((sum, group) => sum + group.requests, 0);
@@ -41,11 +39,3 @@ export const requestsIn = (groups) => groups.reduce((sum, group) => sum + group.
 /** Returns [name, requests] for each name that nameOf gives to a group's values, with the most requests first. */
 export const rankedBy = (groups, nameOf) => [...Map.groupBy(groups, (group) => nameOf(group.values))]
   .map(([name, own]) => [name, requestsIn(own)]).sort((a, b) => b[1] - a[1]);
-
-/** Says when the groups were last used. It says "Never" only if complete counts cover the key's whole life. */
-export function lastUsed(counts, groups, created) {
-  if (!counts) return "Not checked";
-  const last = groups.reduce((latest, group) => Math.max(latest, Date.parse(group.last)), 0);
-  if (last) return now() - last < 60_000 ? "Just now" : relative(last);
-  return counts.missing.length ? "Unknown" : new Date(created) >= counts.from ? "Never" : "No recent use";
-}

@@ -20,7 +20,7 @@ function stepsOf({ groups, from, period: { step, length } }) {
 const peakOf = (counts) => Math.max(1, ...stepsOf(counts).map(requestsIn));
 
 /** One bar for each step of the period. The numbers beside it must say the same. */
-export const Bars = ({ counts, top = peakOf(counts) }) => html`
+const Bars = ({ counts, top }) => html`
   <span class="stacks" aria-hidden="true">
     ${stepsOf(counts).map((groups) => html`
       <span title=${groups[0] && `${dateTime(groups[0].start)} UTC: ${count(requestsIn(groups), "request")}`}>

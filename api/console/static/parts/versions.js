@@ -36,7 +36,7 @@ export const reasonFlag = (reason) => reason ? ["--reason", reason] : [];
 const moves = { active: "Suspend", retired: "Suspend", suspended: "Re-enable" };
 
 /** `columns` maps titles to functions that render a version's cell. */
-export const Versions = ({ about, current, versions, total, columns, lacks, onMove }) => html`
+export const Versions = ({ about, current, versions, total, columns, note, lacks, onMove }) => html`
   <${Section} title="Versions" about=${about} tools=${versions.length < total && `The newest ${versions.length}`}>
     <table class="cards">
       <thead>
@@ -48,12 +48,13 @@ export const Versions = ({ about, current, versions, total, columns, lacks, onMo
             <th scope="row">v${v.version}</th>
             <td><${State} ...${v} />${v.version === current && html` <${Tag} tone="plain">Current<//>`}</td>
             ${Object.entries(columns).map(([title, cell]) => html`<td data-label=${title}>${cell(v)}</td>`)}
-            <td class="number">${moves[v.state] && !lacks && html`
+            <td class="number">${moves[v.state] && onMove && !lacks && html`
               <${Button} kind="small quiet" aria-label="${moves[v.state]} version ${v.version}"
                 onClick=${() => onMove(v)}>${moves[v.state]}…<//>`}</td>
           </tr>`)}
       </tbody>
     </table>
+    ${note}
     ${lacks && html`<p class="pad"><${Action} lacks=${lacks}>Suspend or re-enable<//></p>`}
   <//>`;
 

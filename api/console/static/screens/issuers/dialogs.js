@@ -4,6 +4,7 @@ import { ActionDialog, Problem, command } from "../../parts/actions.js";
 import { request, useLoad } from "../../parts/api.js";
 import { Field, Notice, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
+import { LastUse } from "../../parts/inventory.js";
 import { Text, listOf } from "../../parts/text.js";
 import { Time, duration } from "../../parts/time.js";
 import { Reason, reasonFlag } from "../../parts/versions.js";
@@ -61,6 +62,7 @@ export function Compromise({ issuer, at, change }) {
         ${data ? html`<${Impact} issuer=${issuer} answer=${data} />` : error ? html`
           <${Problem} error=${error} />` : "Waiting for the dry run…"}
       </div>
+      <${LastUse} mount="transit" name=${name} version=${version} />
       <${Reason} required value=${reason} onChange=${setReason} />
       <${Field} label="Type ${name} to confirm" mono required value=${typed} onChange=${setTyped} />
     <//>`;

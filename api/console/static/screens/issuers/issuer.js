@@ -5,6 +5,7 @@ import { Button, Notice, Tag } from "../../parts/controls.js";
 import { Form } from "../../parts/form.js";
 import { Heading, useTop } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
+import { useKeyUsage } from "../../parts/inventory.js";
 import { useCommands } from "../../parts/keyboard.js";
 import * as kinds from "../../parts/kinds.js";
 import { Restored } from "../../parts/listing.js";
@@ -13,6 +14,7 @@ import { href } from "../../parts/route.js";
 import { Text, visible } from "../../parts/text.js";
 import { StateDialog, Versions, useChange } from "../../parts/versions.js";
 import { WhoHasAccess } from "../access/who.js";
+import { KeyFromInventory } from "../keys/summary.js";
 import { Compromise, Rotate } from "./dialogs.js";
 import { Grants } from "./grants.js";
 import { Clients, Profiles } from "./members.js";
@@ -29,7 +31,8 @@ export function Issuer({ name }) {
   useTop();
   return html`
     ${(gone || !read.data) && html`<${Heading} title=${visible(name)} crumb=${crumb} />`}
-    ${gone ? html`<${Notice} tone="warn">There is no issuer <b><${Text} value=${name} /></b>.<//>` : html`
+    ${gone ? html`<${Notice} tone="warn">There is no issuer <b><${Text} value=${name} /></b>.<//>`
+      : read.lacks ? html`<${KeyFromInventory} mount="transit" name=${name} lacks=${read.lacks} />` : html`
       <${Loaded} from=${read}>
         ${(issuer) => html`<${Details} issuer=${issuer} stale=${!!read.error} reload=${read.reload} />`}
       <//>`}`;
@@ -66,10 +69,12 @@ function Details({ issuer, stale, reload }) {
       onClick=${() => setOpen({ activate: v })}>
       ${v.activation_time ? "Go back…" : "Activate…"}
     <//>`);
+  const used = useKeyUsage("transit", name, issuer.latest_version);
   const columns = {
     Algorithm: (v) => algOf(issuer, v.version),
     "Key ID": (v) => html`<code class="kid"><${Text} value=${v.kid} /></code>${v.imported && " (imported)"}`,
     ...outbound && { Signing: signing },
+    "Last used": used.column,
   };
   const [tone, status] = issuer.active_version ? ["good", "Active"] : ["bad", "Not signing"];
 
@@ -96,7 +101,7 @@ function Details({ issuer, stale, reload }) {
     <${Profiles} issuer=${issuer} />
     ${!outbound && html`
       <div class="columns even"><${Rotation} issuer=${issuer} schedule=${schedule} /><${Clients} issuer=${issuer} /></div>`}
-    <${Versions} versions=${versions.slice(-50)} total=${versions.length} columns=${columns}
+    <${Versions} versions=${versions.slice(-50)} total=${versions.length} columns=${columns} note=${used.note}
       lacks=${lacks(at.state, "update")} onMove=${(move) => setOpen({ move })} />
     <details class="schedule">
       <summary tabindex="0">Full timeline</summary>

@@ -14,9 +14,6 @@ export const versionsOf = (key) => Object.entries(key.version_info ?? {}).map(([
     : info.encryptions >= info.encryption_limit ? "exhausted" : key.keys[n].public_only && "public key only"),
 }));
 
-/** Returns when the key was created, if its first version is listed. */
-export const creationOf = (key) => versionsOf(key).find((v) => v.version === 1)?.created;
-
 const currentOf = (key) => versionsOf(key).find((v) => v.version === key.default_version);
 
 /** Says why the current version can't sign or encrypt, if it can't. */
@@ -39,12 +36,19 @@ export const rotationOf = (key) => key.issuer ? "By its issuer" : !mayRotate(key
 export const tagsOf = (key) =>
   Object.entries(key?.tags ?? {}).sort().map(([name, value]) => value ? `${name}=${value}` : name);
 
+/** Returns the fields of the inventory that KeyStatus shows. */
+export const statusOf = (key) => ({
+  state: stopOf(key) || "active",
+  rotating: versionsOf(key).at(-1)?.state === "pending",
+  rotation_due: currentOf(key)?.encryptions >= currentOf(key)?.encryption_limit / 2,
+  approval_rule: key.approval_rule,
+});
+
+const limits = ["below the minimum", "exhausted", "public key only"];
+
 /** Shows what is unusual about a key. */
-export function KeyStatus({ info: key }) {
-  const current = currentOf(key), stop = stopOf(key);
-  return html`
-    ${stop && html` <${State} ...${current} />`}
-    ${versionsOf(key).at(-1)?.state === "pending" && html` <${Tag} tone="accent">Rotating<//>`}
-    ${!stop && current?.encryptions >= current?.encryption_limit / 2 && html` <${Tag} tone="warn">Rotation due<//>`}
-    ${key.approval_rule && html` <${Tag} tone="accent">Approval required<//>`}`;
-}
+export const KeyStatus = ({ state = "active", rotating, rotation_due: due, approval_rule: rule }) => html`
+  ${state !== "active" && html` <${State} state=${state} limit=${limits.includes(state) && state} />`}
+  ${rotating && html` <${Tag} tone="accent">Rotating<//>`}
+  ${state === "active" && due && html` <${Tag} tone="warn">Rotation due<//>`}
+  ${rule && html` <${Tag} tone="accent">Approval required (${rule.required} of ${rule.approvers.length})<//>`}`;

@@ -6,6 +6,7 @@ import { lastMonth, useCounts } from "../../parts/counts.js";
 import { Form } from "../../parts/form.js";
 import { Heading, useTop } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
+import { useKeyUsage } from "../../parts/inventory.js";
 import * as kinds from "../../parts/kinds.js";
 import { Restored, mountFlag } from "../../parts/listing.js";
 import { Menu } from "../../parts/menu.js";
@@ -16,9 +17,10 @@ import { Meter } from "../../parts/usage.js";
 import { StateDialog, Versions, useChange } from "../../parts/versions.js";
 import { WhoHasAccess } from "../access/who.js";
 import { Rule } from "../approvals/words.js";
-import { KeyStatus, mayRotate, stopOf, verbsOf, versionsOf } from "./describe.js";
+import { KeyStatus, mayRotate, statusOf, stopOf, verbsOf, versionsOf } from "./describe.js";
 import { CompromiseKey, DeleteKey, RequireApproval, canCompromise } from "./dialogs.js";
 import { KeyDetails, KeyUsage, PublicKey } from "./panels.js";
+import { KeyFromInventory } from "./summary.js";
 import { UseWith } from "./snippets.js";
 import { TestKey, operationPath, operationsOf } from "./test.js";
 
@@ -33,9 +35,10 @@ export function Key({ mount, name, filters }) {
     : html`<${Page} info=${key} mount=${mount} at=${at} crumb=${crumb} reload=${read.reload} />`;
   return html`
     ${(gone || !read.data || read.data.issuer) && html`<${Heading} title=${visible(name)} crumb=${crumb} />`}
+    ${read.lacks && html`<${KeyFromInventory} mount=${mount} name=${name} lacks=${read.lacks} />`}
     ${gone ? html`
       <${Notice} tone="warn">There is no key <b><${Text} value="${mount}/${name}" /></b>. It may have been deleted.<//>`
-      : html`<${Loaded} from=${read}>${page}<//>`}`;
+      : !read.lacks && html`<${Loaded} from=${read}>${page}<//>`}`;
 }
 
 function nextRotation(key, latest) {
@@ -65,6 +68,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
   const uses = Object.keys(operationsOf(key)).map((verb) => operationPath(mount, verb, name));
   const lacks = useRights([...["", "/rotate", "/state", "/config", "/approval-rule"].map((end) => at + end), ...uses]);
   const counts = useCounts(lastMonth, { mount, key: name, by: "who,outcome", timed: true });
+  const used = useKeyUsage(mount, name, key.latest_version);
   const change = useChange(reload), { open, setOpen } = change;
   const versions = versionsOf(key), latest = versions.at(-1), pending = latest.state === "pending", stop = stopOf(key);
   const [make, check] = verbsOf(key).map((verb) => verb === "hmac" ? "make HMACs" : verb);
@@ -85,7 +89,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
 
   return html`
     <${Heading} title=${name} crumb=${crumb} about=${key.description && html`<${Text} value=${key.description} lines />`}
-      tag=${html`${!stop && html`<${Tag} tone="good">Active<//>`}<${KeyStatus} info=${key} />`}>
+      tag=${html`${!stop && html`<${Tag} tone="good">Active<//>`}<${KeyStatus} ...${statusOf(key)} />`}>
       <${Button} onClick=${() => setOpen({ test: true })}>Test key<//>
       <a class="button primary" href=${href("grant", { mount, key: name })}>Grant access</a>
       <${Menu} items=${menu} />
@@ -99,14 +103,14 @@ function Page({ info: key, mount, at, crumb, reload }) {
         <${UseWith} info=${key} mount=${mount} />
         <${WhoHasAccess} of=${{ mount, key: name }} check=${uses[0]} />
         <${Versions} versions=${versions} current=${key.default_version}
-          about=${nextRotation(key, latest)} columns=${columnsOf(key)}
+          about=${nextRotation(key, latest)} columns=${{ ...columnsOf(key), "Last used": used.column }} note=${used.note}
           total=${key.latest_version - Math.max(key.min_available_version, 1) + 1}
           lacks=${lacks(at + "/state", "update")} onMove=${(move) => setOpen({ move })} />
       </div>
       <div class="column">
         ${key.supports_signing && html`<${PublicKey} info=${key} versions=${versions} />`}
         <${KeyUsage} counts=${counts} mount=${mount} name=${name} />
-        <${KeyDetails} info=${key} mount=${mount} counts=${counts.data} onEdit=${!edit.lacks && edit.run} />
+        <${KeyDetails} info=${key} mount=${mount} usage=${used.usage} onEdit=${!edit.lacks && edit.run} />
         ${key.approval_rule && html`
           <${Section} title="Approval rule"
             tools=${html`<a href=${href("approvals", { mount, key: name })}>View requests</a>`}>
@@ -114,7 +118,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
           <//>`}
       </div>
     </div>
-    ${open?.test && html`<${TestKey} ...${shared} />`}
+    ${open?.test && html`<${TestKey} ...${shared} onClose=${() => (setOpen(), used.recount())} />`}
     ${open?.rule && html`<${RequireApproval} ...${shared} />`}
     ${open?.compromise && html`<${CompromiseKey} ...${shared} />`}
     ${open?.delete && html`<${DeleteKey} ...${shared} />`}

@@ -1,14 +1,15 @@
 // The side column of a key's page.
 import { Loaded } from "../../parts/actions.js";
 import { Button, CopyButton, Section, download } from "../../parts/controls.js";
-import { lastMonth, lastUsed, rankedBy } from "../../parts/counts.js";
+import { lastMonth, rankedBy } from "../../parts/counts.js";
 import { html, useState } from "../../parts/html.js";
+import { lastUsed } from "../../parts/inventory.js";
 import { Choice } from "../../parts/layout.js";
 import { href } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
 import { Incomplete, UsageChart, withOutcome } from "../../parts/usage.js";
 import { Facts } from "../access/shared.js";
-import { creationOf, rotationOf, tagsOf, typeName } from "./describe.js";
+import { rotationOf, tagsOf, typeName } from "./describe.js";
 
 // The API has an Ed25519 key as its 32 bytes. These 12 bytes before them make it what other programs read (RFC 8410).
 const asPEM = ({ name, public_key }) => name !== "ed25519" ? public_key
@@ -55,13 +56,12 @@ export const KeyUsage = ({ counts, mount, name }) => html`
     <//>
   <//>`;
 
-export function KeyDetails({ info: key, mount, counts, onEdit }) {
+export function KeyDetails({ info: key, mount, usage, onEdit }) {
   const type = [typeName(key), key.derived && "derived", key.convergent_encryption && "convergent"];
-  const used = lastUsed(counts, withOutcome(counts?.groups ?? [], "ok"), creationOf(key));
   return html`
     <${Section} title="Details" tools=${onEdit && html`<${Button} kind="link" onClick=${onEdit}>Edit<//>`}>
       <${Facts} rows=${[
-        ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", used],
+        ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", lastUsed(usage)],
         ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
         ["JWT key ID", key.keys[key.default_version]?.jwt_kid],
       ]} />

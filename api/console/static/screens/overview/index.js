@@ -16,7 +16,7 @@ import { Welcome } from "./welcome.js";
 
 // Root tokens of console sessions end with the token that opened them, which is the oldest.
 async function readInventory(signal) {
-  const { keys, root_tokens, late_rotations } = await readPage("inventory", {}, signal);
+  const { keys, root_tokens, late_rotations } = await readPage("inventory", { limit: 1 }, signal);
   const [root] = (root_tokens ?? []).toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
   return { empty: !keys?.length, root, late: late_rotations ?? [] };
 }

@@ -1,0 +1,77 @@
+//go:build slow
+
+package consoletest
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+func TestAuditorReviewsTheInventory(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	n.Must("sys/mounts/team", object{"type": "transit"})
+	n.Must("team/keys/orders", object{"owner": "shop", "description": "Encrypts orders", "tags": object{"env": "prod"}})
+	n.Must("team/keys/orders/rotate", nil)
+	n.Must("team/encrypt/orders", object{"plaintext": "aGk="})
+	n.Must("transit/keys/web", object{"type": "ed25519", "owner": "@web", "description": `=SUM(1,"2");+3`})
+	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example", "rotation": object{"period": "720h"}})
+	n.Policy("auditor", `path "sys/audit/*" { capabilities = ["read", "sudo"] }`)
+	token := n.NewToken("auditor")
+
+	p := logIn(t, n, token, "#/keys")
+	p.Await("acme Issuer", "Unused 2", "Not rotated 2", "Not quantum-safe 2")
+	p.check("inventory")
+
+	report := exec.CommandContext(t.Context(), apitest.Binary(t), "audit", "report", "--keys", "-o", "csv")
+	report.Env = []string{"SIGNET_ADDR=" + n.URL(), "SIGNET_TOKEN=" + token}
+	want, err := report.Output()
+	must(t, err)
+
+	p.Click("Export")
+	got := p.download("Export as CSV", "keys.csv")
+	if diff := cmp.Diff(string(want), got); diff != "" {
+		t.Errorf("CSV (-CLI +console):\n%s", diff)
+	}
+	if !strings.Contains(got, `'@web,"'=SUM(1,""2"");'+3"`) {
+		t.Errorf("formulas aren't escaped:\n%s", got)
+	}
+	p.Press("Escape")
+
+	p.Click("Requests")
+	p.Until(`document.querySelector("[data-row]")?.textContent === "team/orders"`)
+	p.Click("team/orders")
+	p.Await("Encrypts orders")
+	p.Until(`/v2.*(Just now|ago).*v1.*Never/.test(document.querySelector("tbody").textContent)`)
+	p.check("inventory-key")
+}
+
+func TestUserWithOneKeySeesIt(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	for _, name := range []string{"mine", "hidden", "forbidden"} {
+		n.Must("transit/keys/"+name, object{"type": "ed25519"})
+	}
+	n.Policy("one", `
+path "transit/keys/mine"      { capabilities = ["read"] }
+path "transit/sign/mine"      { capabilities = ["update"] }
+path "transit/keys/h*"        { capabilities = ["read"] }
+path "transit/keys/forbidden" { capabilities = ["deny"] }`)
+
+	p := logIn(t, n, n.NewToken("one"), "#/keys")
+	p.Await("mine transit read, sign")
+	p.lacks("hidden", "forbidden")
+	p.check("keys-granted")
+	p.Click("mine")
+	p.Await("Public key")
+
+	n.Policy("lister", `path "transit/keys/*" { capabilities = ["list", "read"] }`)
+	p = logIn(t, n, n.NewToken("lister"), "#/keys?sort=-name")
+	p.Await("mine Ed25519 Manual hidden", "Needs read and sudo on sys/audit/inventory")
+	p.check("keys-of-mount")
+}

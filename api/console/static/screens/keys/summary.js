@@ -1,0 +1,56 @@
+// The page of a key or an issuer for an auditor, who can read the inventory but not the key itself.
+import { Loaded, Needs } from "../../parts/actions.js";
+import { Notice, Section } from "../../parts/controls.js";
+import { html } from "../../parts/html.js";
+import { lastUsed, useInventory, useKeyUsage } from "../../parts/inventory.js";
+import { href } from "../../parts/route.js";
+import { dateOf } from "../../parts/time.js";
+import { Versions } from "../../parts/versions.js";
+import { Facts } from "../access/shared.js";
+import { Rule } from "../approvals/words.js";
+import { tagsOf, typeName } from "./describe.js";
+
+/** @typedef {import("../../parts/inventory.js").Fields} Fields */
+
+/** @param {{ mount: string, name: string, lacks: object }} props */
+export function KeyFromInventory({ mount, name, lacks }) {
+  const inventory = useInventory({ mount, key: name });
+  return html`
+    <${Loaded} from=${inventory.lacks ? { lacks } : inventory}>
+      ${(/** @type {Fields} */ { keys: [key] }) => key
+        ? html`<${Summary} info=${key} name=${name} lacks=${lacks} />`
+        : html`<${Notice} tone="warn">This key isn't in the inventory. It may have been deleted.<//>`}
+    <//>`;
+}
+
+/** @param {{ info: Fields, name: string, lacks: object }} props */
+function Summary({ info: key, name, lacks }) {
+  const used = useKeyUsage(key.mount, name, key.version + (key.rotating ? 1 : 0));
+  const columns = { Created: (/** @type {Fields} */ v) => dateOf(v.created), "Last used": used.column };
+  const facts = [
+    ["Description", key.description],
+    ["Type", key.algorithm ?? typeName(key)],
+    ["Quantum-safe", key.quantum_safe ? "Yes" : "No"],
+    ["Mount", key.mount],
+    ["Owner", key.owner || "None"],
+    ["Tags", tagsOf(key).join(", ")],
+    ["Created", dateOf(key.created)],
+    ["Last rotation", key.last_rotation ? dateOf(key.last_rotation) : "None"],
+    ["Next rotation", key.next_rotation ? dateOf(key.next_rotation) : "Manual"],
+    ["Last used", lastUsed(used.usage)],
+  ];
+  const log = href("audit", { key: name, mount: key.mount, time: "30d" });
+
+  return html`
+    <div class="columns">
+      <div class="column">
+        <${Versions} versions=${used.versions.slice(-50)} total=${used.versions.length} current=${key.version}
+          columns=${columns} note=${used.note} />
+      </div>
+      <div class="column">
+        <${Section} title="Details" tools=${html`<a href=${log}>View in audit log</a>`}><${Facts} rows=${facts} /><//>
+        ${key.approval_rule && html`<${Section} title="Approval rule"><${Rule} rule=${key.approval_rule} /><//>`}
+      </div>
+    </div>
+    <p class="small muted">This page shows only what the key inventory contains. <${Needs} lacks=${lacks} /></p>`;
+}
