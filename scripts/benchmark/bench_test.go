@@ -38,6 +38,7 @@ func TestQuickRun(t *testing.T) {
 	want := []string{
 		"There was no `vault` in `PATH`",
 		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
+		`\| the console's first page of keys \| \d[\d,.]* \| \d\d \|`, // less than 100 KB
 		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
 		`\| Signet( \| [^|]+){4} \| \d+ of \d`,
 		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,

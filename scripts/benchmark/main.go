@@ -31,6 +31,7 @@ type bench struct {
 	Verifiers  []verifierRow
 	Agent      *agentRow
 	Growth     []growthRow
+	Inventory  []inventoryRow
 	Neighbor   []neighborRow
 	Failover   []failoverRow
 
@@ -43,6 +44,7 @@ type bench struct {
 // scale is the size of a run.
 type scale struct {
 	Rounds, Kills, Keys, Tokens int
+	InventoryKeys, Records      int
 	AgentSignatures             int
 	Turn                        time.Duration // the load on one server in one round
 	Rejoin                      time.Duration // the time that a cluster rests before a kill
@@ -63,6 +65,7 @@ func main() {
 	flag.StringVar(&b.pkcs11Client, "pkcs11-client", "", "the build of cmd/signet-pkcs11/test/bench.c, if any")
 	part := flag.String("part", "", "the only part to measure")
 	update := flag.String("update", "", "the page in which to replace the part's section, instead of printing")
+	records := flag.Int("records", 0, "the number of audit records for the inventory, if not the default")
 	bareAddress := flag.String("bare", "", "only serve the bare handler, at this address")
 	flag.Parse()
 	if *bareAddress != "" {
@@ -71,11 +74,18 @@ func main() {
 
 	b.scale = scale{Rounds: 8, Turn: 250 * time.Millisecond, Rest: 4 * time.Second, Kills: 5, Keys: 50_000, Tokens: 1_000_000}
 	b.AgentSignatures = 100_000
+	b.InventoryKeys = 10_000
+	b.Records = 10_000_000
 	b.Flood = 20 * time.Second
 	b.Rejoin = 7 * time.Second // Vault triples its election timeouts for up to 6 s after an unseal
 	if b.Quick {
 		b.scale = scale{Rounds: 2, Turn: 100 * time.Millisecond, Rest: time.Second, Kills: 1, Keys: 500, Tokens: 5000, AgentSignatures: 1000}
 		b.Flood = time.Second
+		b.InventoryKeys = 200
+		b.Records = 1000
+	}
+	if *records > 0 {
+		b.Records = *records
 	}
 	err := b.findBinaries(*signetBinary, *libcryptoBinary)
 	if err == nil {
@@ -134,7 +144,7 @@ func (b *bench) run(only string) error {
 		measure func(context.Context) error
 	}{
 		{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"growth", b.growth},
-		{"neighbor", b.neighbor}, {"failover", b.failover},
+		{"inventory", b.inventory}, {"neighbor", b.neighbor}, {"failover", b.failover},
 	} {
 		if only != "" && only != part.name {
 			continue
