@@ -93,8 +93,9 @@ function usageIn(counted, version) {
  * @param {string} mount
  * @param {string} key
  * @param {number} latest The key's latest version.
+ * @param {() => void} [onRecount]
  */
-export function useKeyUsage(mount, key, latest) {
+export function useKeyUsage(mount, key, latest, onRecount) {
   const [asked, setAsked] = useState(false);
   const [round, setRound] = useState(0);
   const single = latest === 1; // the server needs no scan for such a key
@@ -109,7 +110,10 @@ export function useKeyUsage(mount, key, latest) {
   /** @type {Fields[]} */
   const versions = byVersion.data?.keys[0]?.versions ?? [];
   const reason = usage?.reason ?? versions.find((v) => v.usage.status === "unknown")?.usage.reason;
-  const recount = () => setRound(round + 1);
+  const recount = () => {
+    setRound(round + 1);
+    onRecount?.();
+  };
   const note = html`
     <${Problem} error=${byVersion.error} />
     <p class="pad small muted">

@@ -68,7 +68,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
   const uses = Object.keys(operationsOf(key)).map((verb) => operationPath(mount, verb, name));
   const lacks = useRights([...["", "/rotate", "/state", "/config", "/approval-rule"].map((end) => at + end), ...uses]);
   const counts = useCounts(lastMonth, { mount, key: name, by: "who,outcome", timed: true });
-  const used = useKeyUsage(mount, name, key.latest_version);
+  const used = useKeyUsage(mount, name, key.latest_version, counts.reload);
   const change = useChange(reload), { open, setOpen } = change;
   const versions = versionsOf(key), latest = versions.at(-1), pending = latest.state === "pending", stop = stopOf(key);
   const [make, check] = verbsOf(key).map((verb) => verb === "hmac" ? "make HMACs" : verb);
