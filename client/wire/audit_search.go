@@ -115,17 +115,21 @@ type AuditHashes struct {
 	Incomplete bool `json:"incomplete,omitzero"`
 }
 
-// AuditInventory is the response data for GET sys/audit/inventory. It contains the facts for an audit report that come
-// from the cluster's current state, not from its logs.
+// AuditInventory is the response data for GET sys/audit/inventory. It lists the keys of all mounts and issuers, and
+// the other facts that an audit report needs from the cluster's current state.
 type AuditInventory struct {
 	Time          time.Time           `json:"time"`           // When the inventory was taken.
-	Keys          []AuditKey          `json:"keys"`           // All keys that aren't deleted.
+	Keys          []AuditKey          `json:"keys"`           // The selected keys. Deleted keys are never included.
 	LateRotations []AuditLateRotation `json:"late_rotations"` // The automatic rotations that are overdue.
 	RootTokens    []AuditRootToken    `json:"root_tokens"`    // The root tokens that are still valid.
 	// The tokens that are searching the audit log on the node that responded, with the most requests first.
 	Searches []AuditSearcher `json:"searches"`
 	// The private keys that are both a transit key and an issuer's key. Releases before 0.7.0 omit this field.
 	SharedKeys []SharedKey `json:"shared_keys"`
+	// A summary of the keys on all pages. It is absent if the request has no parameters.
+	Totals AuditKeyTotals `json:"totals,omitzero"`
+	// The period and the logs that were counted, if the request has the `usage` parameter.
+	Usage AuditUsage `json:"usage,omitzero"`
 }
 
 // AuditSearcher is a token that is currently searching, counting, or following the audit log. The requests of a console
@@ -153,6 +157,7 @@ type AuditKey struct {
 	Reused bool `json:"reused,omitzero"`
 	// The key's approval rule, if it has one.
 	ApprovalRule *ApprovalRule `json:"approval_rule,omitzero"`
+	AuditKeyDetails
 }
 
 // AuditLateRotation is a key whose automatic rotation is overdue.

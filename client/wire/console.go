@@ -16,6 +16,8 @@ type ConsoleSession struct {
 	IdleAt   time.Time `json:"idle_at"`  // When the session expires unless it is renewed.
 	// When the session expires despite renewals. Renewing the token that opened it can postpone this time.
 	EndsAt time.Time `json:"ends_at"`
+	// Up to 100 keys that the session can read or use, and that its policies name without a wildcard.
+	Keys []GrantedKey `json:"keys,omitzero"`
 }
 
 // ConsoleLogins is the data of GET sys/console/logins, which needs no token.

@@ -27,6 +27,8 @@ type KeySummary struct {
 	//
 	// It takes the place of KeyData.Keys, which is nil.
 	Keys map[string]KeyVersionSummary `json:"keys"`
+	// For an issuer's key, the seconds between the issuer's automatic rotations, or 0 if they are off.
+	IssuerRotationPeriod Int `json:"issuer_rotation_period,omitzero"`
 }
 
 // KeyVersionSummary is a [KeyVersion] without its public key and certificate chain.

@@ -84,6 +84,31 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		}
 	}
 
+	signet("key create box --type aes256-gcm96", "", typedIn, 0)
+	signet("encrypt box role.hcl", "", typedIn, 0)
+	if screen := signet("key rotate box", "", typedIn, 0); !strings.Contains(screen, "version 2 is now in use") {
+		t.Errorf("key rotate doesn't say what it did: %s", screen)
+	}
+	if screen := signet("key list", "", typedIn, 0); !strings.Contains(screen, "aes256-gcm96") {
+		t.Errorf("key list doesn't show types: %s", screen)
+	}
+	signet("key config box --min-decryption-version 2 --min-encryption-version 2 --deletion-allowed", "", typedIn, 0)
+	signet("key state box 2 suspended", "no", typedIn, 0)
+	for _, c := range []struct{ args, want string }{
+		{"key state box 2 retired", "is the current version"},
+		{"key state box 2 compromised", "last use: never"},
+		{"key state box 1 compromised", "(1 request since"},
+		{"key state box 1 destroyed", "(1 request since"},
+		{"key trim box --min-available-version 2", "(1 request since"},
+		{"key delete box", "(1 request since"},
+		{"key delete box --now", "last use: unknown"},
+	} {
+		if screen := signet(c.args, "no", typedIn, cli.ExitUsage); !strings.Contains(screen, c.want) {
+			t.Errorf("signet %s asks: %s", c.args, screen)
+		}
+		signet(c.args, "box", typedIn, 0)
+	}
+
 	provider := mockissuer.StartPlain(t)
 	as := func(name string) string {
 		jwt := provider.Token(mockissuer.Claims{"sub": name, "ref": "b"})

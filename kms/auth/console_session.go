@@ -138,6 +138,7 @@ func sessionOf(c *node.Call, t *authstate.Token) *wire.ConsoleSession {
 		name = t.DisplayName
 	}
 	return &wire.ConsoleSession{
+		Keys:     grantedKeys(c, t.Policies),
 		Accessor: t.Accessor, Name: name, Policies: t.Policies,
 		IdleAt: time.Unix(0, min(t.Expire, end)).UTC(), EndsAt: time.Unix(0, end).UTC(),
 	}

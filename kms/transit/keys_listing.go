@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -37,5 +38,8 @@ func summarizeKey(st *state.State, k *keystate.Key) KeyInfo {
 		out.Versions = append(out.Versions, describeKey(st, k, VersionRange{InUse: true, Only: k.Latest}).Versions...)
 	}
 	out.withVersionInfo, out.summary = true, true
+	if issuer := st.Issuer(k.Issuer); issuer != nil {
+		out.issuerPeriod = wire.Int{Value: issuer.Period, Set: true}
+	}
 	return out
 }

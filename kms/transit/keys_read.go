@@ -21,6 +21,7 @@ type KeyInfo struct {
 	Versions []*keystate.KeyVersion // the requested versions, in ascending order
 
 	approvalRule *wire.ApprovalRule
+	issuerPeriod wire.Int // set only in the summary of an issuer's key
 
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
 	summary         bool // leave out public keys and certificates, as wire.KeySummary does

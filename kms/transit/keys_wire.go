@@ -22,6 +22,7 @@ func (k KeyInfo) MarshalJSONTo(enc *jsontext.Encoder) error {
 		return json.MarshalEncode(enc, d, versionOrder)
 	}
 	summary := &wire.KeySummary{KeyData: *d, Keys: map[string]wire.KeyVersionSummary{}}
+	summary.IssuerRotationPeriod = k.issuerPeriod
 	for number, v := range d.Keys {
 		summary.Keys[number] = wire.KeyVersionSummary(v)
 	}

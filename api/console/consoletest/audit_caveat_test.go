@@ -41,5 +41,5 @@ func TestUnusedKeys(t *testing.T) {
 	p = logIn(t, n, n.Root(), "#/keys")
 	p.auditShows("web Ed25519")
 	p.lacks("Never", "Unused 1")
-	p.Await("may have had other paths", "Unknown")
+	p.Await("Unused 0") // the server follows the key through the move
 }

@@ -238,7 +238,7 @@ func TestVeryLongNames(t *testing.T) {
 
 	p := logIn(t, n, n.Root(), "#/login")
 	for _, screen := range [][3]string{
-		{"overview", "#/overview", "Review"}, {"keys", "#/keys", "Unused 0"}, {"key", "#/keys?key=" + long, "Top callers"},
+		{"overview", "#/overview", "Review"}, {"keys", "#/keys", "Unused 1"}, {"key", "#/keys?key=" + long, "Top callers"},
 		{"issuer", "#/issuers?issuer=" + short, "15 minutes"}, {"grant", "#/grant?key=" + long, "Apply file"}, {"approval", link, "Waiting"},
 	} {
 		p.visit(screen[1])

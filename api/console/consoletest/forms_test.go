@@ -237,7 +237,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	save()
 	n.Must("jwt/sign/acme/access", object{"sub": "shop"}) // a key that only encrypts JWTs is in use too
 	p.visit("#/keys")
-	p.Await("jwe RSA 2048 Manual 1", "Unused 1")
+	p.Await("jwe RSA 2048 Not quantum-safe < 1 day None Manual 1", "Unused 2")
 	p.visit("#/issuers?key=release")
 	p.Click("Edit")
 	p.Click("More settings")
@@ -338,6 +338,7 @@ func TestKeyPage(t *testing.T) {
 	p.check("key-decrypt")
 	p.Press("Escape")
 	p.choose(more, "Delete key…")
+	p.Await("It handled 2 requests in the last 90 days")
 	p.Fill("Type orders to confirm", "orders")
 	p.Click("Allow this key to be deleted")
 	p.check("key-delete")

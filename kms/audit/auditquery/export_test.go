@@ -11,9 +11,12 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state"
 )
 
-var Inventory = inventory
+func Inventory(st *state.State, now time.Time) wire.AuditInventory {
+	return inventory(st, now, &inventoryQuery{})
+}
 
 // Enter takes a place as a request of c's token would.
 func (s *Service) Enter(c *node.Call, follows bool) (func(), error) {

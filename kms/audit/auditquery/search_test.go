@@ -68,8 +68,6 @@ func TestMalformedQueriesAreRefused(t *testing.T) {
 		_, err := n.AuditQuery.Count(t.Context(), n.RootCall("sys/audit/count"), query)
 		wantError(t, err, errs.BadRequest, text)
 	}
-	_, err := n.AuditQuery.Inventory(t.Context(), n.RootCall("sys/audit/inventory"), "key=web")
-	wantError(t, err, errs.BadRequest, "@no-parameters")
 	if bytes.Contains(n.AuditLog(), []byte(n.Root)) {
 		t.Error("the log has the token")
 	}

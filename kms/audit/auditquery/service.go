@@ -36,6 +36,7 @@ type Service struct {
 	hashes    *rate.Limiter
 	totals    *search.Totals
 	held      heldGroups
+	paused    pausedCounts
 
 	mu       sync.Mutex
 	running  []place

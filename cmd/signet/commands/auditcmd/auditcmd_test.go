@@ -109,8 +109,7 @@ func TestUnusedKeysClaimOnlyWhatTheLogsCover(t *testing.T) {
 	t.Parallel()
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	inventory := wire.AuditInventory{Time: at(9), Keys: []wire.AuditKey{{Name: "acme"}, {Name: "box"}, {Name: "idle", Created: at(5)}}}
-	uses := keyUses{}
-	uses.add([]wire.AuditGroup{{Values: []string{"jwt/sign", "acme", "box", "jwt"}}, {Values: []string{"jwt/grant/replace", "idle", "", "jwt"}}})
+	use := wire.AuditGroup{Values: []string{"jwt", "acme", "box"}, AuditTally: wire.AuditTally{Requests: 1}}
 	for _, tc := range []struct {
 		from, to, oldest    int64
 		incomplete, leftOut bool
@@ -119,10 +118,10 @@ func TestUnusedKeysClaimOnlyWhatTheLogsCover(t *testing.T) {
 		{1, 9, 2, false, false, neverUsed}, {6, 9, 2, false, false, unusedInPeriod}, {1, 8, 2, false, false, unusedInPeriod},
 		{1, 9, 6, false, false, notInLogs}, {1, 9, 2, true, false, notInLogs}, {1, 9, 2, false, true, notInLogs},
 	} {
-		rep := &report{From: at(tc.from), To: at(tc.to)}
-		rep.Incomplete, rep.Nodes = tc.incomplete, []wire.AuditNode{{Oldest: at(tc.oldest)}}
-		rep.addKeys(inventory, uses, tc.leftOut)
-		if got := rep.UnusedKeys; len(got) != 1 || got[0].Finding != tc.want {
+		inventory.Usage = wire.AuditUsage{From: at(tc.from), To: at(tc.to)}
+		inventory.Usage.Incomplete = tc.incomplete
+		inventory.Usage.Nodes = []wire.AuditNode{{Answered: true, Oldest: at(tc.oldest)}}
+		if got := reportOfOneUse(inventory, use, tc.leftOut).UnusedKeys; len(got) != 1 || got[0].Finding != tc.want {
 			t.Errorf("%+v: %+v", tc, got)
 		}
 	}

@@ -14,7 +14,7 @@ const columns = `time node seq type request_id operation method path accessor di
   issuer profile jti claims outcome code detail duration_us input output items chunk hashes proposal count late fields truncated`.split(/\s+/);
 
 /** Text with a control character is quoted and escaped. An apostrophe keeps a spreadsheet from starting a formula. */
-function cellOf(value = "") {
+export function cellOf(value = "") {
   let text = typeof value === "string" ? value : JSON.stringify(value);
   if (visible(text) !== text) text = visible(JSON.stringify(text));
   text = text.replace(/(^|;)([ "]*[-=+@＝＋－＠])/g, "$1'$2");
