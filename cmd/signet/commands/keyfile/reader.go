@@ -82,7 +82,7 @@ func (r *Reader) NoteUnused() {
 // read returns a file's content, and warns if others may read it too.
 func (r *Reader) read(name string, limit int64) ([]byte, error) {
 	if info, err := os.Stat(savedtext.ExpandHome(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
-		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
+		r.env.Note("warning: other users on this machine can read " + cli.Printable(name) + "; restrict it with chmod 600, and replace the key if someone may have copied it")
 	}
 	return r.env.ReadInput(name, limit)
 }
@@ -127,7 +127,7 @@ func (r *Reader) withoutLineBreak(ctx context.Context, name string, secret []byt
 			"say whether it is part of the key: --line-break drop or --line-break keep")
 	}
 	if r.lineBreak == "" {
-		if err := r.env.Confirm(ctx, "the secret ends with a line break, which an editor may have added; with --line-break keep it is part of the key", "drop"); err != nil {
+		if err := r.env.Confirm(ctx, "the secret ends with a line break, which an editor may have added; continue to drop it, or run the command again with --line-break keep if it is part of the key", "drop"); err != nil {
 			clear(secret)
 			return nil, err
 		}
@@ -176,11 +176,12 @@ type Wrapper interface {
 	Wrap(ctx context.Context, key []byte) (wire.KeyImport, error)
 }
 
-// NoteImported reminds the user to destroy the file after an import.
+// NoteImported tells the user when it is safe to delete the original, which may be the only copy of the key.
 func NoteImported(c *cli.Env, file string) {
+	original := cli.Printable(file)
 	if file == "-" {
-		c.Note("the key is imported; destroy its source now, and its copies and backups")
-		return
+		original = "the original"
 	}
-	c.Note("the key is imported; destroy " + cli.Printable(file) + " now, and its copies and backups")
+	c.Note("the key is imported; before you delete " + original + " and its copies, verify that the key works " +
+		"with your existing data, and save a backup with: signet operator snapshot save FILE")
 }

@@ -37,15 +37,15 @@ func keyTypes() []string {
 }
 
 // onKey sets up a command whose only argument is a key name. The command runs the callback and
-// prints the key that the callback returns.
-func onKey(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error)) *cobra.Command {
+// prints the key that the callback returns. done says what the command did.
+func onKey(c *cli.Env, cmd *cobra.Command, done func(wire.KeyData) string, do func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("NAME")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		key, err := do(ctx, t, args[0])
 		if err != nil {
 			return err
 		}
-		return c.Print(key, keyTable(key))
+		return printChangedKey(c, key, done(key))
 	})
 }
 
@@ -65,12 +65,12 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		{Name: "convergent_encryption", Flag: "convergent", Help: "with --derived, encrypt equal plaintexts to equal ciphertexts"},
 		{Name: "key_size", Arg: "bytes"},
 	})
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), saying("key %s is ready"), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if err := apply(ctx); err != nil {
 			return wire.KeyData{}, err
 		}
 		if req.Type == "" {
-			return wire.KeyData{}, cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
+			return wire.KeyData{}, cli.Usage(cmd, "--type is missing; choose one of: "+strings.Join(keyTypes(), ", "))
 		}
 		if err := applyParameterSet(cmd, &req); err != nil {
 			return wire.KeyData{}, err
@@ -85,13 +85,13 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		if err == nil && key.FullType() != req.Type {
 			// The key already exists with a different type, and the server only warns about that.
 			// Fail, so that the user does not assume the key has the requested type.
-			err = fmt.Errorf("the key %s exists already and is of type %s", name, key.FullType())
+			err = fmt.Errorf("the key %s already exists with the type %s", name, key.FullType())
 		}
 		if err == nil && req.KeySize.Set && int64(key.KeySize) != req.KeySize.Value {
-			err = fmt.Errorf("the key %s exists already and has %d bytes", name, key.KeySize)
+			err = fmt.Errorf("the key %s already exists with a size of %d bytes", name, key.KeySize)
 		}
 		if err == nil && (key.Derived != req.Derived.Value || key.ConvergentEncryption.Value != req.ConvergentEncryption.Value) {
-			err = fmt.Errorf("the key %s exists already, with derived=%t and convergent=%t", name, key.Derived, key.ConvergentEncryption.Value)
+			err = fmt.Errorf("the key %s already exists with derived=%t and convergent=%t", name, key.Derived, key.ConvergentEncryption.Value)
 		}
 		return key, err
 	})
@@ -126,6 +126,9 @@ func newKeyListCommand(c *cli.Env) *cobra.Command {
 		if *deleted {
 			return listDeleted(ctx, c, t)
 		}
+		if showsTableToPerson(c) {
+			return listForTerminal(ctx, c, t)
+		}
 		names, err := t.ListKeys(ctx)
 		if err != nil {
 			return err
@@ -139,7 +142,7 @@ func newKeyRotateCommand(c *cli.Env) *cobra.Command {
 		Long: `Creates a new version of a key. The new version starts to sign and encrypt
 immediately, or after the key's rotation lead time if you have set one. Older
 versions still verify and decrypt.`}
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), describeRotation, func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		return t.RotateKey(ctx, name)
 	})
 }
@@ -159,7 +162,7 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 		{Name: "auto_rotate_period", Help: "the time between automatic rotations, such as 30d, or 0 to turn them off"},
 	})
 	noTags := cmd.Flags().Bool("no-tags", false, "remove all tags")
-	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	return onKey(c, cli.Idempotent(cmd), saying("updated the settings of key %s"), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if err := apply(ctx); err != nil {
 			return wire.KeyData{}, err
 		}
