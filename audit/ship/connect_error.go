@@ -12,18 +12,20 @@ import (
 )
 
 const (
-	adviceUseHTTPS   = "the receiver expects TLS; begin the url with https://"
-	adviceClientCert = "the receiver wants a client certificate that it trusts; check tls_client_cert and tls_client_key"
+	adviceUseHTTPS   = "the receiver expects TLS; change the sink's url to start with https://"
+	adviceClientCert = "the receiver requires a client certificate that it trusts; check tls_client_cert and tls_client_key"
 )
 
 var (
 	errNotHTTP   = errors.New("the response is not valid HTTP")
-	errNotSyslog = errors.New("the receiver sent data, so it is not syslog or expects TLS")
+	errNotSyslog = errors.New("the receiver sent unexpected data, " +
+		"so it is not syslog over plain TCP; check the sink's address and TLS settings")
 )
 
 // explainConnection adds the setting that may mend a failed connection to the receiver.
 func (s Sink) explainConnection(err error) error {
-	useTLS, usePlain := "begin the url with https://", "begin the url with http://, and beyond loopback set tls_disable = true"
+	useTLS, usePlain := "change the sink's url to start with https://", "change the sink's url to start with http://, "+
+		"and set tls_disable = true unless the receiver is on this machine"
 	if s.Kind == Syslog {
 		useTLS, usePlain = "remove tls_disable", "set tls_disable = true"
 	}

@@ -20,9 +20,9 @@ var visibleASCII = regexp.MustCompile(`^[!-~]*$`)
 func (c *Settings) configureTLS(s *Sink, plain bool) error {
 	switch {
 	case plain && c.CACert+c.ClientCert+c.ClientKey+c.ServerName != "":
-		return settingErrorf("tls_disable", "the sink does not use TLS, but has fields for it")
+		return settingErrorf("tls_disable", "the sink does not use TLS, so its other tls_ settings have no effect; remove them, or turn TLS on")
 	case (c.ClientCert == "") != (c.ClientKey == ""):
-		return settingErrorf("tls_client_cert", "and tls_client_key are needed together")
+		return settingErrorf("tls_client_cert", "must be set together with tls_client_key")
 	case !plain:
 		s.TLS = c.loadTLS
 	}
@@ -37,12 +37,12 @@ func (c *Settings) loadTLS() (*tls.Config, error) {
 		if pem, err := savedtext.ReadPEM(c.CACert); err != nil {
 			found = append(found, settingErrorf("tls_ca_cert", "%w", withoutPath(err)))
 		} else if !config.RootCAs.AppendCertsFromPEM(pem) {
-			found = append(found, settingErrorf("tls_ca_cert", "%s holds no certificate in PEM", c.CACert))
+			found = append(found, settingErrorf("tls_ca_cert", "%s contains no certificate in PEM format", c.CACert))
 		}
 	}
 	if c.ClientCert != "" {
 		if err := savedtext.AddKeyPair(config, c.ClientCert, c.ClientKey); err != nil {
-			found = append(found, settingErrorf("tls_client_cert", "or tls_client_key: %w", withoutPath(err)))
+			found = append(found, settingErrorf("tls_client_cert", "can't load the certificate with the key in tls_client_key: %w", withoutPath(err)))
 		} else if leaf := config.Certificates[0].Leaf; leaf != nil && c.host.Now().After(leaf.NotAfter) {
 			found = append(found, settingErrorf("tls_client_cert", "%s has expired", c.ClientCert))
 		}
@@ -76,11 +76,11 @@ func (c *Settings) readSecret() (string, error) {
 		token = strings.Trim(authScheme.ReplaceAllString(token, ""), wrapping)
 		checked = token
 		if strings.HasPrefix(strings.ToLower(token), "basic ") {
-			return "", settingErrorf("token_file", "%s holds a Basic login, not a token; use username and password_file", c.TokenFile)
+			return "", settingErrorf("token_file", "%s contains HTTP Basic credentials, not a token; use username and password_file instead", c.TokenFile)
 		}
 	}
 	if checked == "" || !visibleASCII.MatchString(checked) {
-		return "", settingErrorf("token_file", "%s must hold only the token, in ASCII without spaces", c.TokenFile)
+		return "", settingErrorf("token_file", "%s must contain only the token, in ASCII without spaces", c.TokenFile)
 	}
 	return token, nil
 }
@@ -114,7 +114,7 @@ func readCredential(path string, clean func([]byte) []byte) (string, error) {
 // withoutPath drops the file name from err. It may be the secret itself, pasted into the field.
 func withoutPath(err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return fmt.Errorf("%w; want the path of a readable file", pathErr.Err)
+		return fmt.Errorf("%w; set this to the path of a readable file", pathErr.Err)
 	}
 	return err
 }

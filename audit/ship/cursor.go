@@ -33,7 +33,7 @@ func markOf(e *audit.Entry) mark {
 	return mark{e.Record.Seq, hex.EncodeToString(sum[:16])}
 }
 
-var errDamagedCursor = errors.New("the cursor is damaged")
+var errDamagedCursor = errors.New("the file that stores the sink's position in the audit log is damaged")
 
 func cursorName(sink string) string { return "sink-" + sink + ".cursor" }
 
@@ -106,7 +106,7 @@ func (w *worker) save() {
 	w.savedAt = time.Now()
 	if err := writeCursor(w.shipper.dir, w.Name, w.confirmed); err != nil {
 		w.failures.Add(1)
-		w.warn("could not save the cursor of an audit sink; a restart will repeat records", err)
+		w.warn("could not save an audit sink's position; it will resend some records after a restart", err)
 		return
 	}
 	w.saved = w.confirmed
@@ -141,7 +141,7 @@ func (w *worker) restore(ctx context.Context) error {
 		m, problem = mark{w.FirstSeq - 1, noSum}, "first_seq"
 	}
 	if problem != "" {
-		w.logger.Warn("an audit sink starts without a usable cursor", "reason", problem, "from_seq", m.seq+1)
+		w.logger.Warn("an audit sink has no usable saved position, so it may resend records", "reason", problem, "from_seq", m.seq+1)
 		w.shipper.log.AppendLate(&audit.Record{
 			Type: audit.TypeNode, Operation: opStart, Outcome: audit.OutcomeOK,
 			Fields: map[string]string{"sink": w.Name, "reason": problem, "from": strconv.FormatUint(m.seq+1, 10)},

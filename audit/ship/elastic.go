@@ -18,8 +18,10 @@ import (
 const (
 	bulkPath = "/_bulk"
 
-	adviceWriteBlock = "the index or cluster is blocked for writes, as by a full disk or a lifecycle policy; remove the block"
-	adviceMapping    = "the index's mapping does not fit the record; install the index template of docs/audit-shipping.md, then roll the data stream over or set a new index"
+	adviceWriteBlock = "the index or cluster is blocked for writes, " +
+		"for example by a full disk or a lifecycle policy; remove the block"
+	adviceMapping = "the record doesn't match the index's mapping; " +
+		"install the index template from docs/audit-shipping.md, and then roll over the data stream or set a new index"
 )
 
 func elasticKind() kind {
@@ -34,18 +36,19 @@ func (c *Settings) configureElastic(s *Sink) error {
 	s.Index, s.ECS = c.Index, s.ECS || c.Format == ""
 	err := c.configureHTTP(s, func(u *url.URL) error {
 		if defaultPath(u, bulkPath); !strings.HasSuffix(u.Path, bulkPath) {
-			return settingErrorf("url", "want no path, or one that ends in /_bulk; the index goes in the field index, and the address is not that of Kibana or Dashboards")
+			return settingErrorf("url", "must have no path, or a path that ends in /_bulk; use the address of the search API, "+
+				"not of Kibana or Dashboards, and name the index in the index setting")
 		}
 		for strings.HasSuffix(u.Path, bulkPath+bulkPath) {
 			u.Path = strings.TrimSuffix(u.Path, bulkPath)
 		}
-		return refuseIf(u.Path != bulkPath && c.Index == "", "url", "has a path before /_bulk, which does not choose the index; set index")
+		return refuseIf(u.Path != bulkPath && c.Index == "", "url", "the path before /_bulk doesn't select the index; set index to its name instead")
 	})
 	if c.TokenFile != "" {
 		s.Secret = c.readAPIKey
 	}
 	return errors.Join(err, refuseIf(c.Index != strings.ToLower(c.Index) || strings.ContainsAny(c.Index, `\/*?"<>|,#:%{ `),
-		"index", "want the lower-case name of one index or data stream, without patterns"))
+		"index", "must be the lowercase name of one index or data stream, without wildcards"))
 }
 
 // readAPIKey also accepts id:api_key, as Beats and Logstash do.
@@ -89,7 +92,7 @@ func (t *httpTransport) postElastic(ctx context.Context, events []event) (int, e
 			item = actions["index"]
 		}
 		if item.FailureStore == "used" { // searches of the data stream do not find it
-			return i, &httpError{status: item.Status, reason: "it went to the data stream's failure store", advice: "read the cause there; usually " + adviceMapping, item: true, diverted: true}
+			return i, &httpError{status: item.Status, reason: "the receiver put the record into the data stream's failure store", advice: "look up the cause in the failure store; usually " + adviceMapping, item: true, diverted: true}
 		}
 		if item.Status/100 != 2 && item.Status != http.StatusConflict {
 			return i, t.itemRefusal(r, item)

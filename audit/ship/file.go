@@ -38,7 +38,7 @@ func CheckFile(path string) error {
 	case err != nil:
 		return err
 	case st.Mode&unix.S_IFMT != unix.S_IFREG || st.Nlink > 1:
-		return errors.New("it is a link, or not a regular file")
+		return errors.New("the sink's path is a link or is not a regular file")
 	}
 	return unix.Access(path, unix.R_OK|unix.W_OK)
 }
@@ -156,7 +156,8 @@ func (t *fileTransport) checkSpace() error {
 	var disk unix.Statfs_t
 	if unix.Stat(t.Target, &file) == nil && unix.Stat(t.log.Dir, &log) == nil && file.Dev == log.Dev &&
 		unix.Statfs(t.log.Dir, &disk) == nil && int64(disk.Bavail)*int64(disk.Bsize) < reservedSpace {
-		return errors.New("less than 256 MiB is free, which is left to the audit log on the same disk")
+		return errors.New("the file sink is paused because less than 256 MiB is free on the disk that it shares with the audit log; " +
+			"free up some space")
 	}
 	return nil
 }

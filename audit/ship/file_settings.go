@@ -22,7 +22,7 @@ func fileKind() kind {
 // configureFile keeps a file sink away from the node's own files, which it would corrupt.
 func (c *Settings) configureFile(s *Sink) error {
 	if c.Path == "" || strings.HasSuffix(c.Path, "/") {
-		return settingErrorf("path", "want a file, such as /var/log/signet-export/audit.jsonl")
+		return settingErrorf("path", "must be the path of a file, such as /var/log/signet-export/audit.jsonl")
 	}
 	if c.Path == "stdout" || c.Path == "-" || c.Path == "/dev/stdout" {
 		return settingErrorf("path", `use sink "stdout" instead`)
@@ -30,7 +30,7 @@ func (c *Settings) configureFile(s *Sink) error {
 	s.Target = resolvePath(c.Path)
 	for _, own := range c.host.OwnPaths {
 		if rest, err := filepath.Rel(resolvePath(own), s.Target); err == nil && filepath.IsLocal(rest) {
-			return settingErrorf("path", "must be outside of %s, which belongs to the node", own)
+			return settingErrorf("path", "must be outside of %s, because the node keeps its own files there", own)
 		}
 	}
 	return nil

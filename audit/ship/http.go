@@ -39,7 +39,7 @@ func (a httpAPI) checkURL() string {
 	if a.name == "" {
 		return "check the url and its path"
 	}
-	return fmt.Sprintf("check the url: it needs the host and port of %s, and no path or the whole of %s", a.name, a.path)
+	return fmt.Sprintf("check the url: use the host and port of %s, with either no path or the full path %s", a.name, a.path)
 }
 
 // httpTransport posts batches, one at a time.

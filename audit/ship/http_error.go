@@ -49,7 +49,7 @@ func (t *httpTransport) refusal(r response) *httpError {
 		{"plain HTTP to an SSL-enabled server", adviceUseHTTPS}, // Apache
 		{"No required SSL certificate", adviceClientCert},
 		{"-xsrf header", "this is Kibana or OpenSearch Dashboards; " + t.api.checkURL()},
-		{"no org id", "Loki wants a tenant; set tenant"},
+		{"no org id", "Loki requires a tenant ID; set tenant in the sink block"},
 		{"cluster_block_exception", adviceWriteBlock},
 	} {
 		if bytes.Contains(r.body, []byte(known.phrase)) {
@@ -76,17 +76,17 @@ func (t *httpTransport) adviceFor(status int) string {
 	case denied && t.Secret == nil:
 		return "check the sink's credentials: it has neither a token_file nor a password_file"
 	case status == http.StatusUnauthorized && t.TokenHeader != "":
-		return "check the sink's credentials: token_file is sent as the whole value of " + t.TokenHeader + ", so it must include any word such as Bearer"
+		return "check the sink's credentials: token_file is sent as the whole value of " + t.TokenHeader + ", so it must include the scheme, such as Bearer, if the receiver requires one"
 	case status == http.StatusUnauthorized && t.Username == "":
 		return "check the sink's credentials: the token is sent as " + t.api.scheme + t.api.otherLogin
 	case denied:
 		return "check the sink's credentials and their permissions"
 	case status == http.StatusProxyAuthRequired:
-		return "the proxy wants credentials; check HTTP_PROXY and NO_PROXY"
+		return "the proxy requires credentials; check HTTP_PROXY and NO_PROXY"
 	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
 		return t.api.checkURL()
 	case status == http.StatusUnsupportedMediaType:
-		return "the receiver does not take " + t.api.contentType + "; check the sink's type and url"
+		return "the receiver does not accept " + t.api.contentType + "; check the sink's type and url"
 	}
 	return ""
 }

@@ -171,8 +171,8 @@ func TestConnectionErrorsNameTheSetting(t *testing.T) {
 		config       *tls.Config
 		http, syslog string
 	}{
-		{secure, nil, "begin the url with https://", "remove tls_disable"},
-		{plain, &tls.Config{}, "begin the url with http://", "set tls_disable = true"},
+		{secure, nil, "start with https://", "remove tls_disable"},
+		{plain, &tls.Config{}, "start with http://", "set tls_disable = true"},
 		{secure, &tls.Config{RootCAs: x509.NewCertPool()}, "set tls_ca_cert", "set tls_ca_cert"},
 		{secure, &tls.Config{RootCAs: roots, ServerName: "other.invalid"}, "tls_server_name", "tls_server_name"},
 		{mutual, &tls.Config{RootCAs: roots}, "tls_client_cert", "tls_client_cert"},

@@ -29,7 +29,8 @@ func (t *httpTransport) replace(ctx context.Context, e event, cause *httpError) 
 		cause.advice = cmp.Or(cause.advice, `correct the receiver, or set on_reject = "skip"`)
 		return fmt.Errorf("record %d is rejected: %w", e.seq, cause)
 	case len(t.skipped) >= maxSkipped:
-		return fmt.Errorf("record %d is rejected: %w; %d were skipped and none like them is accepted, so the sink waits: correct the receiver, or pass over them with first_seq",
+		return fmt.Errorf("record %d is rejected: %w; the sink has stopped skipping records, "+
+			"because the receiver rejected %d similar ones and accepted none; correct the receiver, or set first_seq to a later record",
 			e.seq, cause, len(t.skipped))
 	case t.strikes < rejections:
 		return fmt.Errorf("record %d is rejected: %w", e.seq, cause)

@@ -20,7 +20,7 @@ func (c *Settings) configurePlainHTTP(s *Sink) error {
 	return errors.Join(
 		c.configureHTTP(s, func(*url.URL) error { return nil }),
 		refuseIf(c.TokenHeader != "" && (c.TokenFile == "" || !headerName.MatchString(c.TokenHeader)),
-			"token_header", "want the name of a header, such as X-Api-Key, and a token_file"),
+			"token_header", "must be the name of a header, such as X-Api-Key, and requires token_file"),
 	)
 }
 
@@ -35,7 +35,7 @@ func (c *Settings) configureHTTP(s *Sink, endpoint func(*url.URL) error) error {
 		c.configureURL(s, endpoint),
 		parseSetting(&s.SkipRejected, "on_reject", c.OnReject, parseChoice("wait", "skip")),
 		refuseIf(c.TokenFile != "" && c.PasswordFile != "", "password_file", "cannot be combined with token_file"),
-		refuseIf((c.Username == "") != (c.PasswordFile == ""), "username", "and password_file are needed together"),
+		refuseIf((c.Username == "") != (c.PasswordFile == ""), "username", "must be set together with password_file"),
 		refuseIf(strings.Contains(c.Username, ":"), "username", "cannot contain a colon"),
 	)
 }
@@ -45,11 +45,11 @@ func (c *Settings) configureURL(s *Sink, endpoint func(*url.URL) error) error {
 	u, err := url.Parse(strings.TrimSpace(c.URL))
 	switch {
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || !validHost(u):
-		return settingErrorf("url", "want a URL such as https://logs.example.com:8088")
+		return settingErrorf("url", "must be a URL such as https://logs.example.com:8088")
 	case u.User != nil:
 		return settingErrorf("url", "must not contain credentials; use token_file, or username and password_file")
 	case u.Scheme == "https" && c.TLSDisable:
-		return settingErrorf("tls_disable", "contradicts an https url; to trust a private certificate, set tls_ca_cert")
+		return settingErrorf("tls_disable", "can't be used with an https URL; to trust a private certificate, set tls_ca_cert")
 	case u.Scheme == "http" && !c.TLSDisable && !isLoopback(u.Hostname()):
 		return settingErrorf("url", "http sends records and credentials unencrypted; use https, or add tls_disable = true")
 	}

@@ -31,14 +31,15 @@ func (c *Settings) configureLoki(s *Sink) error {
 	found := []error{
 		c.configureHTTP(s, func(u *url.URL) error {
 			defaultPath(u, lokiPath)
-			s.Warning = refuseIf(strings.HasSuffix(u.Path, "/otlp/v1/logs"), "url", "the OpenTelemetry endpoint finds no records in the sink's requests, so they are lost; use "+lokiPath)
+			s.Warning = refuseIf(strings.HasSuffix(u.Path, "/otlp/v1/logs"), "url", "Loki's OpenTelemetry endpoint can't read this sink's format, so the records would be lost; use "+lokiPath)
 			return nil
 		}),
-		refuseIf(!visibleASCII.MatchString(c.Tenant), "tenant", "want ASCII without spaces"),
+		refuseIf(!visibleASCII.MatchString(c.Tenant), "tenant", "must contain only ASCII characters, without spaces"),
 	}
 	for name := range c.Labels {
 		if !lokiLabel.MatchString(name) || name == "node" || name == "restamped" {
-			found = append(found, settingErrorf("labels", "%q is not allowed; use letters, digits and _, but not node or restamped", name))
+			found = append(found, settingErrorf("labels", "%q is not allowed as a label name; use only letters, "+
+				"digits, and underscores, and avoid the reserved names node and restamped", name))
 		}
 	}
 	return errors.Join(found...)
@@ -81,7 +82,7 @@ func (t *httpTransport) pushLoki(ctx context.Context, events []event, restamp bo
 	case r.status == 260:
 		err = &httpError{status: r.status, reason: r.quote(r.reason()), advice: "Loki blocks this tenant's ingestion"}
 	default:
-		err = t.foreignAnswer(r, "Loki answers 204 when it stores entries")
+		err = t.foreignAnswer(r, "Loki responds with 204 when it stores entries, so this receiver may not be Loki")
 	}
 	return r.body, err
 }

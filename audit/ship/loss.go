@@ -26,7 +26,7 @@ func (w *worker) recordLoss(h audit.Hole) error {
 		Type: audit.TypeNode, Operation: opLost, Outcome: audit.OutcomeFailed, Count: int64(h.To - h.From + 1),
 		Fields: map[string]string{"sink": w.Name, "reason": h.Cause, "seqs": audit.Span{From: h.From, To: h.To}.String()},
 	}) {
-		return errors.New("the loss of records cannot be recorded while the audit log is unavailable")
+		return errors.New("the sink missed some records, and can't report that until the audit log is writable again")
 	}
 	w.reported = append(w.reported, h)
 	w.countLoss(h)
@@ -47,5 +47,5 @@ func (w *worker) recordRejected(e event) error {
 
 func (w *worker) countLoss(h audit.Hole) {
 	w.lost[h.Cause].Add(h.To - h.From + 1)
-	w.logger.Error("an audit sink will never get some records", "from_seq", h.From, "to_seq", h.To, "reason", h.Cause)
+	w.logger.Error("some audit records can no longer be delivered to a sink", "from_seq", h.From, "to_seq", h.To, "reason", h.Cause)
 }

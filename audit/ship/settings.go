@@ -105,13 +105,14 @@ func Configure(kindName string, c Settings, written []string, host Host) (Sink, 
 	allowed := strings.Fields(k.settings)
 	for _, name := range written {
 		if slices.Contains(allowed, name+"_file") {
-			found = append(found, settingErrorf(name, "put it in a file of its own, and set %s_file", name))
+			found = append(found, settingErrorf(name, "this secret can't be written in the configuration; "+
+				"put it in a separate file, and set %s_file to that file's path", name))
 		} else if !slices.Contains(allowed, name) {
-			found = append(found, settingErrorf(name, "a sink of type %s has only %s", kindName, strings.Join(allowed, ", ")))
+			found = append(found, settingErrorf(name, "a sink of type %s supports only these settings: %s", kindName, strings.Join(allowed, ", ")))
 		}
 	}
 	if !sinkName.MatchString(c.Name) {
-		found = append(found, settingErrorf("name", "%q is not up to 64 lower-case letters, digits, - and _", c.Name))
+		found = append(found, settingErrorf("name", "%q is not a valid sink name; use up to 64 lowercase letters, digits, hyphens, and underscores", c.Name))
 	}
 	found = append(found, k.configure(&c, &s))
 	return s, errors.Join(found...)

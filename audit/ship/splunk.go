@@ -31,8 +31,9 @@ func (c *Settings) configureSplunk(s *Sink) error {
 		return refuseIf(strings.Contains(u.Path, "/collector/raw"),
 			"url", "the raw endpoint would ignore the time and index of records; use "+splunkPath)
 	})
-	s.Warning = refuseIf(!splunkIndex.MatchString(s.Index), "index", "is not the name of one index, in letters, digits, - and _, so Splunk may drop the records")
-	return errors.Join(err, refuseIf(c.TokenFile == "", "token_file", "is required: a file with the collector's token"))
+	s.Warning = refuseIf(!splunkIndex.MatchString(s.Index), "index", "should be the name of one index, with only letters, "+
+		"digits, hyphens, and underscores; otherwise Splunk may drop the records")
+	return errors.Join(err, refuseIf(c.TokenFile == "", "token_file", "is required; set it to a file that contains the HTTP Event Collector's token"))
 }
 
 // postSplunk sends events to the HTTP Event Collector's JSON endpoint.
@@ -56,9 +57,9 @@ func (t *httpTransport) postSplunk(ctx context.Context, events []event) (int, er
 		case 0, 24, 25: // the last two warn of a queue that is filling
 			return 0, nil
 		case 17:
-			return 0, t.foreignAnswer(r, "the response is that of the collector's health check")
+			return 0, t.foreignAnswer(r, "the response came from the collector's health check")
 		}
-		return 0, t.foreignAnswer(r, "the response is not that of an HTTP Event Collector that has accepted events")
+		return 0, t.foreignAnswer(r, "the response doesn't confirm that an HTTP Event Collector accepted the events")
 	}
 	if refusal, ok := errors.AsType[*httpError](err); ok && result.Code >= 0 {
 		refusal.reason = strings.TrimSuffix(fmt.Sprintf("HEC code %d: %s", result.Code, refusal.reason), ": ")

@@ -122,7 +122,7 @@ func (t *syslogTransport) handshake(ctx context.Context, conn net.Conn) (net.Con
 	}
 	secure := tls.Client(conn, config)
 	if err = secure.HandshakeContext(ctx); errors.Is(err, context.DeadlineExceeded) || errors.Is(err, io.EOF) {
-		err = fmt.Errorf("no answer to the TLS handshake: %w; if the receiver expects plain TCP, set tls_disable = true", err)
+		err = fmt.Errorf("no response to the TLS handshake: %w; if the receiver expects plain TCP, set tls_disable = true", err)
 	}
 	return secure, err
 }

@@ -29,7 +29,7 @@ func (c *syslogConn) watch() {
 func (c *syslogConn) broken() error {
 	select {
 	case <-c.ended:
-		return fmt.Errorf("the receiver ended the connection: %w", c.err)
+		return fmt.Errorf("the receiver closed the connection: %w", c.err)
 	default:
 		return nil
 	}
@@ -62,6 +62,7 @@ func (c *syslogConn) finish(ctx context.Context, timeout time.Duration) error {
 		}
 		return c.broken()
 	case <-time.After(timeout):
-		return errors.New("the receiver has not read all records and closed the connection; raise timeout or, if it never does, set keep_connection = true")
+		return errors.New("timed out waiting for the syslog receiver to confirm delivery by closing the connection; " +
+			"raise timeout, or set keep_connection = true if the receiver never closes connections")
 	}
 }

@@ -30,7 +30,8 @@ func (c *Settings) configureSyslog(s *Sink) error {
 		port = "514"
 	}
 	if u, err := url.Parse("//" + address); err != nil || u.Host != address || !validHost(u) {
-		found = append(found, settingErrorf("address", "want host:port without a scheme, such as logs.example.com:6514; for plain TCP add tls_disable = true; UDP is not supported"))
+		found = append(found, settingErrorf("address", "must be host:port without a scheme, such as logs.example.com:6514; "+
+			"for plain TCP add tls_disable = true; UDP is not supported"))
 	} else {
 		s.Target = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
 	}

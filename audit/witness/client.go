@@ -26,14 +26,16 @@ const (
 
 // Refusals of a witness.
 var (
-	ErrUnregistered = errors.New("it does not know this log") // its origin (404), or its key (403)
-	ErrInconsistent = errors.New("it refused the consistency proof")
+	ErrUnregistered = errors.New("the witness does not know this log") // its origin (404), or its key (403)
+	ErrInconsistent = errors.New("the witness rejected the consistency proof")
 )
 
 // Conflict is the answer of a witness that holds another size than the one that the proof starts from.
 type Conflict struct{ Size int64 }
 
-func (c *Conflict) Error() string { return fmt.Sprintf("it holds a checkpoint of size %d", c.Size) }
+func (c *Conflict) Error() string {
+	return fmt.Sprintf("the witness has a checkpoint of size %d", c.Size)
+}
 
 // Cosignature is a verified cosignature (c2sp.org/tlog-cosignature).
 type Cosignature struct {
@@ -64,9 +66,10 @@ func (w Witness) AddCheckpoint(ctx context.Context, old int64, proof tlog.TreePr
 	case status == http.StatusNotFound || status == http.StatusForbidden:
 		err = fmt.Errorf("%w (status %d)", ErrUnregistered, status)
 	case status/100 == 3:
-		err = fmt.Errorf("it answered with a redirect (status %d), which is not followed; correct its url", status)
+		err = fmt.Errorf("the witness responded with a redirect (status %d), "+
+			"which is not followed; set its url to the final address", status)
 	default:
-		err = fmt.Errorf("it answered with status %d: %.100q", status, bytes.TrimSpace(body))
+		err = fmt.Errorf("the witness responded with status %d: %.100q", status, bytes.TrimSpace(body))
 	}
 	return Cosignature{}, err
 }
@@ -83,7 +86,7 @@ func (w Witness) post(ctx context.Context, request []byte) (status int, body []b
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.endpoint, bytes.NewReader(request))
 	if err != nil {
-		return 0, nil, errors.New("its url is not valid")
+		return 0, nil, errors.New("the witness's URL is not valid")
 	}
 	resp, err := transport.RoundTrip(req) // unlike a Client, it follows no redirect
 	if err == nil {
@@ -92,11 +95,11 @@ func (w Witness) post(ctx context.Context, request []byte) (status int, body []b
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return 0, nil, errors.New("it did not answer in time")
+		return 0, nil, errors.New("the witness did not respond in time")
 	case err != nil:
-		return 0, nil, fmt.Errorf("it cannot be reached: %.300s", strings.ToValidUTF8(err.Error(), "?"))
+		return 0, nil, fmt.Errorf("the witness cannot be reached: %.300s", strings.ToValidUTF8(err.Error(), "?"))
 	case len(body) > maxAnswer && resp.StatusCode == http.StatusOK:
-		return 0, nil, fmt.Errorf("its answer is longer than %d KiB; is the url that of a witness?", maxAnswer>>10)
+		return 0, nil, fmt.Errorf("the witness's response is longer than %d KiB; check that its url points to a witness", maxAnswer>>10)
 	}
 	return resp.StatusCode, body, nil
 }
@@ -106,16 +109,16 @@ func (w Witness) post(ctx context.Context, request []byte) (status int, body []b
 func (w Witness) Verify(signed, lines []byte) (Cosignature, error) {
 	n, err := note.Open(slices.Concat(signed, bytes.TrimSpace(lines), []byte("\n")), note.VerifierList(w.verifier))
 	if _, other := errors.AsType[*note.UnverifiedNoteError](err); other {
-		return Cosignature{}, errors.New("its answer has no cosignature by the configured key; ask its operator for the key")
+		return Cosignature{}, errors.New("the witness's response has no cosignature by the configured key; ask its operator for the current key")
 	}
 	// A blank line among the lines would let the witness choose what text it has signed.
 	if text, _, _ := bytes.Cut(signed, []byte("\n\n")); err != nil || n.Text != string(text)+"\n" {
-		return Cosignature{}, errors.New("its answer is no valid cosignature of the checkpoint")
+		return Cosignature{}, errors.New("the witness's response contains no valid cosignature of the checkpoint")
 	}
 	sig := n.Sigs[0]
 	at, err := torchwood.CosignatureTimestamp(sig)
 	if err != nil || at > maxTime {
-		return Cosignature{}, errors.New("its cosignature has an impossible time")
+		return Cosignature{}, errors.New("the witness's cosignature has an invalid timestamp")
 	}
 	return Cosignature{fmt.Appendf(nil, "— %s %s\n", sig.Name, sig.Base64), time.Unix(at, 0).UTC()}, nil
 }

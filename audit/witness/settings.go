@@ -56,7 +56,8 @@ func Configure(name string, c Settings) (Witness, error) {
 	w := Witness{Name: name, caFile: savedtext.ExpandHome(c.CACert)}
 	var badName error
 	if !validName.MatchString(name) {
-		badName = settingErrorf("witness", "its name is not up to 128 letters, digits, and . / - _")
+		badName = settingErrorf("witness", "the name must have 1 to 128 characters, "+
+			"using only letters, digits, periods, slashes, hyphens, and underscores")
 	}
 	err := errors.Join(badName, w.setURL(c), w.setKey(strings.TrimSpace(c.Key)))
 	return w, err
@@ -65,18 +66,19 @@ func Configure(name string, c Settings) (Witness, error) {
 func (w *Witness) setURL(c Settings) error {
 	u, err := url.Parse(strings.TrimSpace(c.URL))
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || !validPort(u.Port()) {
-		return settingErrorf("url", "want a URL such as https://witness.example.com")
+		return settingErrorf("url", "must be a URL such as https://witness.example.com")
 	}
 	addr, _ := netip.ParseAddr(u.Hostname())
 	switch plain := u.Scheme == "http"; {
 	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
-		return settingErrorf("url", "must not contain credentials, a query or a fragment; a witness knows a log by its signature")
+		return settingErrorf("url", "must not contain credentials, a query, or a fragment")
 	case !plain && c.TLSDisable:
-		return settingErrorf("tls_disable", "contradicts an https url; to trust a private certificate, set tls_ca_cert")
+		return settingErrorf("tls_disable", "can't be used with an https URL; to trust a private certificate, set tls_ca_cert")
 	case plain && c.CACert != "":
 		return settingErrorf("tls_ca_cert", "has no effect with an http url; use https")
 	case plain && !c.TLSDisable && u.Hostname() != "localhost" && !addr.Unmap().IsLoopback():
-		return settingErrorf("url", "over http, anybody on the way can answer that the log was forked; use https, or add tls_disable = true")
+		return settingErrorf("url", "over plain HTTP, an attacker on the network could trigger a false tampering alarm; "+
+			"use https, or add tls_disable = true")
 	}
 	w.endpoint = strings.TrimSuffix(strings.TrimRight(u.String(), "/"), addCheckpoint) + addCheckpoint
 	return nil
@@ -93,15 +95,15 @@ func (w *Witness) setKey(key string) error {
 	_, notALog := note.NewVerifier(key)
 	switch {
 	case strings.HasPrefix(key, "PRIVATE+KEY+") || strings.Contains(key, "PRIVATE KEY"):
-		return settingErrorf("key", "this is a private key, which only the witness may have; want %s", want)
+		return settingErrorf("key", "this is a private key, which only the witness may have; use %s", want)
 	case notALog == nil:
-		return settingErrorf("key", "this key signs logs (type 1), not cosignatures (type 4); want %s", want)
+		return settingErrorf("key", "this key signs logs (type 1), not cosignatures (type 4); use %s", want)
 	case err != nil && strings.Count(key, "+") >= 2:
-		return settingErrorf("key", "%w: it is cut short, changed, or not Ed25519; want %s", err, want)
+		return settingErrorf("key", "%w: the key is incomplete, damaged, or not an Ed25519 key; use %s", err, want)
 	case err != nil:
 		return settingErrorf("key", "want %s", want)
 	case strings.Contains(key, "#"):
-		return settingErrorf("key", "its name has a #, which a trust file cannot hold")
+		return settingErrorf("key", "the key's name contains #, which isn't allowed in a trust file")
 	}
 	w.Key, w.verifier = v.String(), v
 	return nil
@@ -119,14 +121,14 @@ func (w Witness) loadTLS() (*tls.Config, error) {
 		return config, nil
 	}
 	if strings.Contains(w.caFile, "-----BEGIN") {
-		return nil, settingErrorf("tls_ca_cert", "want the path of a file, not its content")
+		return nil, settingErrorf("tls_ca_cert", "must be the path of a file, not its content")
 	}
 	pem, err := savedtext.ReadPEM(w.caFile)
 	if err != nil {
 		return nil, settingErrorf("tls_ca_cert", "%w", err)
 	}
 	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, settingErrorf("tls_ca_cert", "%s holds no certificate in PEM", w.caFile)
+		return nil, settingErrorf("tls_ca_cert", "%s contains no certificate in PEM format", w.caFile)
 	}
 	return config, nil
 }

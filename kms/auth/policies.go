@@ -67,10 +67,12 @@ const asWrittenLevel = 2
 func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string, error) {
 	plain := p.String()
 	if len(plain) > policy.MaxText {
-		return "", errs.Errorf(errs.ClusterLevel, "in the form that nodes of the previous release read, this policy is longer than %d bytes; write it at such a node, split it, or upgrade every node first", policy.MaxText)
+		return "", errs.Errorf(errs.ClusterLevel, "the policy is longer than %d bytes after conversion for the cluster's older nodes; "+
+			"split it, send it to an older node, or upgrade every node first", policy.MaxText)
 	}
 	if plain != written {
-		c.WarnMinor("the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
+		c.WarnMinor("the policy was stored without comments and formatting, " +
+			"because the cluster has older nodes; to keep them, write the policy again after every node is upgraded")
 	}
 	return plain, nil
 }

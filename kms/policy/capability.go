@@ -90,7 +90,7 @@ func ParseCapabilities(words []string) (Capability, error) {
 	for _, word := range words {
 		c, ok := capabilityOf(word)
 		if !ok || c == Deny {
-			return 0, fmt.Errorf("no request needs the capability %s; valid capabilities: %s", quote(word), neededWords)
+			return 0, fmt.Errorf("the capability %s can't be checked, because no request needs it; valid capabilities: %s", quote(word), neededWords)
 		}
 		need |= c
 	}

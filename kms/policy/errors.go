@@ -11,9 +11,9 @@ var (
 	// ErrName is returned for a malformed policy name.
 	ErrName = errors.New("policy name must be 1 to 128 characters of a-z, 0-9, '.', '_' and '-', and begin with a letter or a digit")
 	// ErrRoot is returned for an attempt to write or delete the root policy.
-	ErrRoot = errors.New("the root policy is built in: it can be neither written nor deleted")
+	ErrRoot = errors.New("the root policy is built in, and can't be changed or deleted")
 	// ErrDefault is returned for an attempt to delete the default policy.
-	ErrDefault = errors.New("the default policy is built in: it can be written but not deleted")
+	ErrDefault = errors.New("the default policy is built in, and can't be deleted; you can change its rules instead")
 )
 
 // SyntaxError is an error in a policy's text. It matches ErrInvalid.

@@ -53,7 +53,7 @@ func (h *hclReader) item() error {
 // block parses a path's attributes and returns their combined capabilities. It sets w to
 // their wrapping limits.
 func (h *hclReader) block(w *Wrapping) (Capability, error) {
-	if err := h.expect('{', "a path's block begins with {"); err != nil {
+	if err := h.expect('{', "expected { after the path"); err != nil {
 		return 0, err
 	}
 	var caps Capability
@@ -62,7 +62,7 @@ func (h *hclReader) block(w *Wrapping) (Capability, error) {
 		name := h.tok
 		switch {
 		case !name.isName():
-			return 0, h.unexpected("a path's block holds: " + attributeWords + ", and ends with }")
+			return 0, h.unexpected("a path block can contain only " + attributeWords + ", and must end with }")
 		case name.text == "path":
 			return 0, h.errorAt(name.at, "a rule begins here, but the previous one is not closed: } is missing")
 		case !isAttribute(name.text):
@@ -100,7 +100,7 @@ func (h *hclReader) attribute(name string, w *Wrapping) (Capability, error) {
 
 // stringAssignment parses "=" and the string value of the named attribute.
 func (h *hclReader) stringAssignment(name string) (at int, value string, err error) {
-	if err := h.expect('=', quote(name)+" is followed by ="); err != nil {
+	if err := h.expect('=', quote(name)+" must be followed by ="); err != nil {
 		return 0, "", err
 	}
 	if h.tok.kind != tokenString {
@@ -115,7 +115,7 @@ func (h *hclReader) stringAssignment(name string) (at int, value string, err err
 }
 
 func (h *hclReader) capabilities() (Capability, error) {
-	if err := h.expect('=', "capabilities is followed by ="); err != nil {
+	if err := h.expect('=', "capabilities must be followed by ="); err != nil {
 		return 0, err
 	}
 	if err := h.expect('[', "capabilities must be a list of strings"+orAllowed(capabilityWords)); err != nil {

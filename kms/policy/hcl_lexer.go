@@ -77,7 +77,7 @@ func (h *hclReader) skipSpace() error {
 		case strings.HasPrefix(rest, "/*"):
 			end := strings.Index(rest[2:], "*/")
 			if end < 0 {
-				return h.errorAt(h.next, "the comment has no end: */ is missing")
+				return h.errorAt(h.next, "the comment isn't closed: */ is missing")
 			}
 			h.next += end + 4
 		default:
@@ -100,7 +100,7 @@ func (h *hclReader) quoted() error {
 				// close it. Point the error there.
 				return h.errorAt(at+other, "%s", refusedText(h.text[at+other:]))
 			}
-			return h.errorAt(at, "the string has no end on its line: a quote is missing")
+			return h.errorAt(at, "the string isn't closed on this line: a quote is missing")
 		case '$':
 			// Reject "${". HCL 1 treats it as an interpolation that runs to the closing brace, even
 			// past quotes, so Vault could see the string end elsewhere.
@@ -110,13 +110,13 @@ func (h *hclReader) quoted() error {
 		case '"':
 			text, err := strconv.Unquote(h.text[at : i+1])
 			if err != nil {
-				return h.errorAt(at, `the string has a \ that begins no known escape; a \ itself is written \\`)
+				return h.errorAt(at, `the string contains an unknown escape sequence; to write a backslash, use \\`)
 			}
 			h.tok.kind, h.tok.text, h.next = tokenString, text, i+1
 			return nil
 		}
 	}
-	return h.errorAt(at, "the string has no end: a quote is missing")
+	return h.errorAt(at, "the string isn't closed: a quote is missing")
 }
 
 func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '_' }
@@ -131,10 +131,10 @@ func refusedText(text string) string {
 	case strings.ContainsRune(otherQuotes, r):
 		return string(r) + ` is not a valid quote: use a straight double quote, "`
 	case strings.HasPrefix(text, "<<"):
-		return "a heredoc is not allowed: it ends in a line break, which no path and no capability has; write the string in quotes"
+		return "a heredoc is not allowed in a policy; write the string in quotes"
 	case strings.HasPrefix(text, "${"):
-		return `"${" is not allowed: a policy holds literal strings only, so expand templates before writing it`
+		return `"${" is not allowed, because policies don't support templates; replace it with a literal value`
 	default:
-		return quote(text[:size]) + " is not allowed: a policy has words, strings in double quotes, and the marks { } [ ] = and comma; no expression, function or number"
+		return quote(text[:size]) + " is not allowed here; a policy can contain only words, strings in double quotes, commas, and { } [ ] ="
 	}
 }

@@ -30,7 +30,7 @@ func (p *parser) parseJSON() error {
 	}
 	end := int(j.dec.InputOffset())
 	if strings.TrimSpace(p.text[end:]) != "" {
-		return p.errorAt(end, "nothing may follow the policy's object")
+		return p.errorAt(end, "unexpected text after the policy's JSON object")
 	}
 	return nil
 }

@@ -185,7 +185,7 @@ func refusedName(word string) string {
 		"control_group", "mfa_methods",
 		"pagination_limit", "expiration", "list_scan_response_keys_filter_path",
 		"subscribe_event_types":
-		return word + " is not supported, and skipping it would grant more than is written; allowed here: " + attributeWords
+		return word + " is not supported, and ignoring it would grant more access than you intend; allowed here: " + attributeWords
 	}
 	return fmt.Sprintf("unknown name %s; allowed here: %s", quote(word), attributeWords)
 }

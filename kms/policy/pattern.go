@@ -39,7 +39,7 @@ func canonicalPattern(pattern string) (string, error) {
 	for i := range len(p) {
 		if !inPath[p[i]] {
 			_, size := utf8.DecodeRuneInString(p[i:])
-			return "", fmt.Errorf("a path must not hold the character %s; no request can", quote(p[i:i+size]))
+			return "", fmt.Errorf("a path must not contain the character %s", quote(p[i:i+size]))
 		}
 	}
 	if i := strings.IndexByte(p, '*'); i >= 0 && i != len(p)-1 {
@@ -54,11 +54,11 @@ func checkSegments(p string) error {
 		last := i == len(segments)-1
 		switch {
 		case s == "" && !last:
-			return errors.New("a path must not hold an empty segment")
+			return errors.New("a path must not contain an empty segment")
 		case s == "." || s == "..":
-			return errors.New(`a path must not hold "." or ".." as a segment`)
+			return errors.New(`a path must not contain "." or ".." as a segment`)
 		case s != "+" && strings.Contains(s, "+"):
-			return errors.New("'+' must be a whole segment: it stands for exactly one")
+			return errors.New("'+' must be a whole segment of the path, as in transit/+/release")
 		}
 	}
 	return nil

@@ -106,7 +106,7 @@ func parseTTL(text string) (time.Duration, bool) {
 // where a policy may have a number, so the lexer does not know numbers.
 func (h *hclReader) wrappingTTL(w *Wrapping, name string) error {
 	if h.tok.kind != '=' {
-		return h.unexpected(name + " is followed by =")
+		return h.unexpected(name + " must be followed by =")
 	}
 	if err := h.skipSpace(); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package alarm
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -131,7 +132,7 @@ func (s *Service) announce(rec *audit.Record) {
 		args = append(args, name, rec.Fields[name])
 	}
 	if rec.Operation == opRaised {
-		s.node.Log.Warn("alarm raised: "+rec.Detail, args...)
+		s.node.Log.Warn("alarm raised: "+cmp.Or(logText[rec.Fields["alarm"]], rec.Detail), args...)
 	} else {
 		s.node.Log.Info("alarm cleared", args...)
 	}

@@ -53,7 +53,7 @@ func (s *Service) load() {
 		err = errors.Join(json.NewDecoder(io.LimitReader(f, maxFile)).Decode(&state), f.Close())
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.node.Log.Warn("could not read the state of the alarms; networks and token rates are learned again", "path", s.path(), "error", err)
+		s.node.Log.Warn("could not read the saved alarm state; relearning the usual client networks and token rates", "path", s.path(), "error", err)
 		state = saved{}
 	}
 	for _, a := range state.Active {
@@ -79,7 +79,7 @@ func (s *Service) save() {
 		s.file = next
 	} else if !s.file.failing {
 		s.file.failing = true
-		s.node.Log.Warn("could not save the state of the alarms; a restart may repeat them", "error", err)
+		s.node.Log.Warn("could not save the alarm state; alarms may be raised again after a restart", "error", err)
 	}
 }
 

@@ -54,6 +54,20 @@ var kinds = [...]kind{
 	{issuerKeysOld, true, "the keys of another issuer cannot be fetched"},
 }
 
+// logText maps an alarm to its wording in the server log, if that differs from its detail. Details can't change,
+// because they are part of audit records.
+var logText = map[string]string{
+	policyRefusals: "policies denied many requests",
+	refreshShared:  "two clients keep refreshing the same login, so its refresh token may be stolen",
+	wrappingReuse:  "a single-use wrapping token was presented again",
+	nodeReplaced:   "an unreachable node was replaced by a node with the same ID and a different data directory",
+	auditTampered:  "an audit log doesn't match its signed checkpoint; run 'signet audit verify'",
+	auditMissing:   "another program removed records from an audit log",
+	checkpointOld:  "recent audit records are still not covered by a signed checkpoint",
+	witnessSilent:  "a witness hasn't cosigned the audit log's recent checkpoints",
+	issuerKeysOld:  "the public keys of an external issuer cannot be fetched",
+}
+
 // Names returns the names of all alarms.
 func Names() []string {
 	var names []string

@@ -62,7 +62,7 @@ func (s *Service) noteSilent(peers map[string]*peer) {
 		}
 		if !p.named && s.now().Sub(p.heard) >= peerNotice {
 			p.named = true
-			s.node.Log.Warn("alarms do not count the requests of a member", "node", id, "error", p.err)
+			s.node.Log.Warn("could not get another node's request counts; alarms don't include its requests", "node", id, "error", p.err)
 		}
 	}
 	s.mu.Lock()

@@ -94,7 +94,7 @@ func (s *Service) decode(label string, body []byte, message any) error {
 	}
 	var e envelope
 	if json.Unmarshal(body, &e) != nil || barrier.VerifyMAC(opReport, e.signed(label), e.MAC) != nil {
-		return errs.Errorf(errs.PermissionDenied, "the message is not from an unsealed member")
+		return errs.Errorf(errs.PermissionDenied, "the request for alarm data did not come from an unsealed node of this cluster")
 	}
 	return json.Unmarshal(e.Body, message)
 }

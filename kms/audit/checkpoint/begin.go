@@ -154,7 +154,8 @@ func (s *Service) nextTree(v *replica.View, t *auditstate.Tree, problem *auditst
 	if err := s.log.Append(first); err != nil {
 		return nil, translate.Error(err)
 	}
-	s.say.Error("the audit log contradicts its checkpoint, so a new hash tree begins; see signet audit verify", "tree", t.ID, "finding", first.Detail)
+	s.say.Error("the audit log contradicts its checkpoint and may have been tampered with; "+
+		"starting a new hash tree; run 'signet audit verify'", "tree", t.ID, "finding", first.Detail)
 	begin.First, begin.Pruned, begin.Previous, begin.Finding = first.Seq, min(t.Pruned, on.From-1), t.ID, problem
 	if problem.Kind == wire.AuditCut {
 		begin.Kept = s.headBefore(v, t, problem.Seqs.From)

@@ -156,7 +156,8 @@ func (s *Service) Report(ctx context.Context, t *auditstate.Tree, problems ...au
 		return nil
 	}
 	for _, p := range problems {
-		s.say.Error("the audit log contradicts its checkpoint; see signet audit verify", "tree", t.ID, "finding", describeProblem(p).String())
+		s.say.Error("the audit log contradicts its checkpoint and may have been tampered with; "+
+			"run 'signet audit verify'", "tree", t.ID, "finding", describeProblem(p).String())
 	}
 	_, err := s.propose(ctx, &auditstate.AddFindings{Tree: t.ID, Problems: problems})
 	return err
@@ -235,7 +236,7 @@ func (s *Service) markMissing(ctx context.Context, r *merkle.Result) error {
 		r.Reclassify(wire.AuditSeqs(seqs), wire.AuditMissing)
 	}
 	if err != nil && ctx.Err() == nil { // a file that stops the search must not stop the finding
-		s.say.Warn("the audit log could not be searched for notes of missing records", "error", err)
+		s.say.Warn("could not check the audit log for reports of missing records", "error", err)
 	}
 	return ctx.Err()
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
 
-var errBusy = errs.Errorf(errs.Busy, "the hash tree of the audit log is catching up; try again")
+var errBusy = errs.Errorf(errs.Busy, "the node is still hashing recent audit records; try again in a moment")
 
 // step makes one checkpoint. It keeps nothing of the tree in memory: every step starts from the head
 // that the cluster holds, so the first one after a crash is like any other.
@@ -181,7 +181,7 @@ func (s *Service) pruneTiles(v *replica.View, current *auditstate.Tree) {
 			}
 		}
 		if err != nil {
-			s.say.Warn("hash tiles of pruned records could not be removed", "error", err)
+			s.say.Warn("could not delete the hash files of pruned audit records", "error", err)
 		}
 		s.tiles[t.ID] = prunedTiles{to, keep}
 	}

@@ -103,7 +103,7 @@ func (s *Service) Run(ctx context.Context) {
 		case err != nil:
 			// An election or a seal passes, and the text of such errors differs each time.
 			if cause := "code " + errs.Code(err); cause != logged && ctx.Err() == nil && !errors.Is(err, errs.Sealed) && clock.Now().Sub(s.Waiting()) > period {
-				s.say.Warn("no checkpoint of the audit log could be made; trying again", "error", err)
+				s.say.Warn("could not create a checkpoint of the audit log; retrying", "error", err)
 				logged = cause
 			}
 			due = time.Now().Add(max(retry, min(time.Since(began), maxRetry)))
@@ -157,7 +157,8 @@ func (s *Service) Final() {
 		cancel()
 	}
 	if _, err := s.Checkpoint(ctx); err != nil && !errors.Is(err, errs.Sealed) && !errors.Is(err, errs.ClusterLevel) {
-		s.say.Warn("the newest audit records have no checkpoint; the next unseal reads them back", "error", err)
+		s.say.Warn("could not create a checkpoint for the newest audit records; "+
+			"they will be hashed from disk after the next unseal", "error", err)
 	}
 }
 
@@ -178,7 +179,7 @@ func (s *Service) view() (*replica.View, error) {
 	case v == nil || s.node.Replica.ServingPeriod.Load() == 0:
 		return nil, errs.Sealed
 	case !v.AtLevel(auditstate.Level):
-		return nil, errs.Errorf(errs.ClusterLevel, "the audit log has a hash tree from feature level %d on, and the cluster is at %d: upgrade all nodes", auditstate.Level, v.Membership.Level)
+		return nil, errs.Errorf(errs.ClusterLevel, "audit log verification requires feature level %d, but the cluster is at level %d; upgrade all nodes", auditstate.Level, v.Membership.Level)
 	}
 	return v, nil
 }

@@ -172,7 +172,7 @@ func TestDamagedTilesAreNoFork(t *testing.T) {
 	n.until("status 503")
 	n.Succeeds(os.WriteFile(n.file(tree.ID, "tile/0/000"), make([]byte, 8192), 0o600))
 	n.outside[0].answer(nil)
-	n.until("hash tiles are damaged or pruned")
+	n.until("hashes are damaged or pruned")
 	_, err := n.Checkpoints.Check(t.Context(), tree, checkpoint.Options{})
 	n.Succeeds(err)
 	if l := n.until(""); l.Findings != nil {
@@ -187,7 +187,7 @@ func TestWitnessThatHangsHoldsUpNoOther(t *testing.T) {
 	defer close(release)
 	n.outside[0].answer(func(http.ResponseWriter, *http.Request) { <-release })
 	for range 3 {
-		if l := n.until("witness a: it"); strings.Contains(l.Checkpoint, "— a ") || !strings.Contains(l.Checkpoint, "— b ") {
+		if l := n.until("witness a: the witness"); strings.Contains(l.Checkpoint, "— a ") || !strings.Contains(l.Checkpoint, "— b ") {
 			t.Errorf("the checkpoint is %s", l.Checkpoint)
 		}
 	}
@@ -230,7 +230,7 @@ func TestWitnessThatKeepsChangingItsSizeIsGivenUp(t *testing.T) {
 	n.outside[0].answer(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, fmt.Sprint(size.Add(1)%2), http.StatusConflict)
 	})
-	if l := n.until("another size with each answer"); l.Findings != nil {
+	if l := n.until("different checkpoint size"); l.Findings != nil {
 		t.Errorf("%+v", l.Findings)
 	}
 }

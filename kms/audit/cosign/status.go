@@ -82,7 +82,7 @@ func (s *Service) describe(t *auditstate.Tree, pick func(*log) *head) Cosigned {
 func Warnings(node string, witnesses []wire.AuditWitness) (warnings []string) {
 	for _, w := range witnesses {
 		if w.Error == "" {
-			w.Error = "it has not answered yet"
+			w.Error = "the witness has not responded yet"
 		}
 		if !w.Cosigned {
 			warnings = append(warnings, fmt.Sprintf("the checkpoint of node %s has no cosignature of witness %s: %s", node, w.Name, w.Error))

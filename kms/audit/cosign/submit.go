@@ -50,9 +50,9 @@ func (s *Service) exchange(ctx context.Context, l *log, h *head, i int) {
 
 	switch name := s.witnesses[i].Name; {
 	case err == nil && before != nil:
-		s.say.Info("a witness cosigns the audit log again", "witness", name, "tree", t.ID)
+		s.say.Info("a witness has resumed cosigning the audit log", "witness", name, "tree", t.ID)
 	case err != nil && ctx.Err() == nil && (before == nil || errors.Is(before, witness.ErrUnregistered) != errors.Is(err, witness.ErrUnregistered)):
-		s.say.Warn("a witness does not cosign the audit log; trying again", "witness", name, "tree", t.ID, "error", err)
+		s.say.Warn("could not get a witness to cosign the audit log; retrying", "witness", name, "tree", t.ID, "error", err)
 	}
 	if err == nil {
 		if err := errors.Join(s.writeKept(t.ID, l), s.writeCheckpoint(t.ID, l)); err != nil {
@@ -88,8 +88,9 @@ func (s *Service) submit(ctx context.Context, l *log, h *head, i int) (c witness
 	for range maxRequests {
 		proof, _, failed := s.node.Audit.Tree(t.ID).ProveTree(t.Head.Tree(), old)
 		if errors.Is(failed, merkle.ErrTiles) {
-			return c, fmt.Errorf("no proof from its size %d is possible, because hash tiles are damaged or pruned; "+
-				"run 'signet audit verify', and if that does not help have its operator register the log again", old)
+			return c, fmt.Errorf("can't prove that the log extends the witness's checkpoint of size %d, "+
+				"because the stored hashes are damaged or pruned; "+
+				"run 'signet audit verify', and if that doesn't help, ask the witness's operator to register the log again", old)
 		} else if failed != nil {
 			return c, failed
 		}
@@ -109,7 +110,7 @@ func (s *Service) submit(ctx context.Context, l *log, h *head, i int) (c witness
 		k.Held = old
 		s.mu.Unlock()
 	}
-	return c, fmt.Errorf("it names another size with each answer: %w", err)
+	return c, fmt.Errorf("the witness reports a different checkpoint size in each response: %w", err)
 }
 
 // noteOffer writes down the size that the witness will hold if it takes the checkpoint, since its
@@ -140,7 +141,7 @@ func (s *Service) beyond(ctx context.Context, t *auditstate.Tree, k *link, i int
 		err = errs.Sealed
 	}
 	if err != nil || current.Last() < want || size <= t.Head.Size {
-		return fmt.Errorf("it holds a checkpoint of size %d, and the tree is catching up", size)
+		return fmt.Errorf("the witness has a checkpoint of size %d, and this node hasn't finished hashing that many records", size)
 	}
 	return s.forked(ctx, t, k, i, size, fmt.Sprintf("holds a checkpoint of size %d, and this log was shorter", size))
 }
@@ -163,7 +164,7 @@ func (s *Service) forked(ctx context.Context, t *auditstate.Tree, k *link, i int
 		k.reported = err == nil
 		s.mu.Unlock()
 	}
-	return fmt.Errorf("it %s: the node was put back to an earlier state, or a copy of it runs elsewhere", what)
+	return fmt.Errorf("the witness %s; this node was rolled back to an earlier state, or a copy of it is running elsewhere", what)
 }
 
 // parse reads a signed checkpoint without verifying it.

@@ -26,9 +26,9 @@ func (s *Service) Acknowledge(ctx context.Context, c *node.Call, req wire.AuditA
 		reason := gate.Scrub(strings.TrimSpace(req.Reason))
 		switch {
 		case len(req.Findings) == 0 || len(req.Findings) > maxAcknowledged:
-			return nil, errs.Errorf(errs.BadRequest, "give the numbers of 1 to %d findings, as 'signet audit verify' shows them", maxAcknowledged)
+			return nil, errs.Errorf(errs.BadRequest, "give the numbers of 1 to %d findings; list them with 'signet audit verify'", maxAcknowledged)
 		case reason == "" || max(len(req.Reason), len(reason)) > auditstate.MaxText:
-			return nil, errs.Errorf(errs.BadRequest, "give a reason of at most %d bytes; it stays on record with the finding", auditstate.MaxText)
+			return nil, errs.Errorf(errs.BadRequest, "give a reason of at most %d bytes, which will be stored with the finding", auditstate.MaxText)
 		}
 		v, err := s.latest(ctx)
 		if err != nil {
@@ -44,7 +44,7 @@ func (s *Service) Acknowledge(ctx context.Context, c *node.Call, req wire.AuditA
 			if f, ok := findings[number]; !ok {
 				return nil, errs.Errorf(errs.BadRequest, "there is no finding %d; 'signet audit verify' shows them", number)
 			} else if f.Acknowledged != nil {
-				c.Warnf("finding %d was acknowledged before, and keeps its first reason", number)
+				c.Warnf("finding %d was already acknowledged, so its original reason is kept", number)
 			}
 		}
 		a.Note("findings", strings.Trim(fmt.Sprint(req.Findings), "[]"))

@@ -28,9 +28,9 @@ func (s *Service) Consistency(ctx context.Context, c *node.Call, req wire.AuditC
 		t := v.Trees.ByID(req.Tree)
 		switch {
 		case t == nil:
-			return errs.Errorf(errs.BadRequest, "no tree has the id %s; sys/audit-log/trees lists them", stateerr.Quote(gate.Scrub(req.Tree)))
+			return errs.Errorf(errs.BadRequest, "no audit log tree has the ID %s; list the trees with GET sys/audit-log/trees", stateerr.Quote(gate.Scrub(req.Tree)))
 		case req.From < 1 || req.To < req.From || req.To > t.Head.Size:
-			return errs.Errorf(errs.BadRequest, "from and to are sizes of the tree, with 0 < from <= to <= %d", t.Head.Size)
+			return errs.Errorf(errs.BadRequest, "'from' and 'to' must be tree sizes with 0 < from <= to <= %d", t.Head.Size)
 		}
 		var why string
 		if out, why = s.askConsistency.Ask(ctx, t.Node, req); why != "" {

@@ -44,7 +44,7 @@ func (s *Service) Receipt(ctx context.Context, c *node.Call, req wire.AuditRecei
 		}
 		switch m := members.Member(req.Node); {
 		case req.Node == "" || req.Seq == 0:
-			return errs.Errorf(errs.BadRequest, "give the node and the seq of a record, as a search shows them")
+			return errs.Errorf(errs.BadRequest, "'node' and 'seq' are required; find the record's node and sequence number with 'signet audit search'")
 		case m == nil:
 			return errs.Errorf(errs.BadRequest, "the cluster has no node %s", stateerr.Quote(gate.Scrub(req.Node)))
 		case m.Removed:
@@ -69,7 +69,7 @@ func (s *Service) fetchReceipt(ctx context.Context, at wire.AuditReceiptRequest)
 	record := fmt.Sprintf("seq %d of node %s", at.Seq, at.Node)
 	switch {
 	case why != "":
-		err = errs.Errorf(errs.Busy, "node %s has the record, and did not answer: %s", at.Node, why)
+		err = errs.Errorf(errs.Busy, "can't create the receipt, because node %s, which stores the record, did not respond: %s", at.Node, why)
 	case answer.Absent != "":
 		err = errs.Errorf(errs.NotFound, "%s %s", record, answer.Absent)
 	case answer.Later != "":
@@ -90,10 +90,10 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 		return out, err
 	}
 	if seq > current.Last() {
-		return receiptAnswer{Later: fmt.Sprintf("is in no checkpoint yet: the tree has reached seq %d; try again", current.Last())}, nil
+		return receiptAnswer{Later: fmt.Sprintf("isn't covered by a checkpoint yet, because the latest one ends at seq %d; try again in a moment", current.Last())}, nil
 	}
 	if seq <= current.Pruned {
-		return receiptAnswer{Absent: "is gone: " + audit.HolePruned}, nil
+		return receiptAnswer{Absent: "is no longer available: " + audit.HolePruned}, nil
 	}
 	v, err := s.view()
 	if err != nil {
@@ -110,13 +110,13 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	case err != nil:
 		return out, err
 	case e.Hole != nil && t == nil:
-		return receiptAnswer{Absent: "is gone: " + e.Hole.Cause}, nil
+		return receiptAnswer{Absent: "is no longer available: " + e.Hole.Cause}, nil
 	case e.Hole != nil && e.Hole.Cause == audit.HoleDamaged:
 		return receiptAnswer{Contradicted: "cannot be read"}, nil
 	case e.Hole != nil:
-		return receiptAnswer{Contradicted: "is in no file, and was not pruned"}, nil
+		return receiptAnswer{Contradicted: "is missing from the audit files, although Signet didn't prune it"}, nil
 	case t == nil:
-		return receiptAnswer{Absent: "is in no hash tree: it lies between the last usable checkpoint of one and the start of the next"}, nil
+		return receiptAnswer{Absent: "cannot be proved, because it was written after one hash tree ended and before the next one began"}, nil
 	}
 	return s.receipt(ctx, t, seq, bytes.Clone(e.Line))
 }
@@ -138,13 +138,13 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 	})
 	switch {
 	case errors.Is(err, errs.Busy):
-		return receiptAnswer{Later: "needs hash tiles that are being rebuilt; try again"}, nil
+		return receiptAnswer{Later: "can't be proved until the node has rebuilt its stored hashes; try again later"}, nil
 	case errors.Is(err, merkle.ErrTiles):
-		return receiptAnswer{Contradicted: "cannot be proved, because the log and its tiles differ from the checkpoint"}, nil
+		return receiptAnswer{Contradicted: "cannot be proved, because the audit log and its stored hashes don't match the signed checkpoint"}, nil
 	case err != nil:
 		return out, err
 	case leaf == tlog.RecordHash(merkle.Placeholder(seq)):
-		return receiptAnswer{Absent: "was lost before it was hashed, or another program appended it, so nothing proves that line"}, nil
+		return receiptAnswer{Absent: "cannot be proved, because it was lost before it was hashed, or was appended by another program"}, nil
 	case leaf != tlog.RecordHash(line):
 		_ = s.checkpoints.ReportChanged(ctx, t, seq, line) // if that fails, the next comparison finds it again
 		return receiptAnswer{Contradicted: "was changed since it was hashed"}, nil

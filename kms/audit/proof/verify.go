@@ -108,7 +108,7 @@ func (s *Service) verification(id string) (*verification, error) {
 		}
 	}
 	if busy >= maxRunning || len(s.verifications) >= maxKept {
-		return nil, errs.Errorf(errs.Busy, "a node runs at most %d verifications at once, and %d in a minute", maxRunning, maxKept)
+		return nil, errs.Errorf(errs.Busy, "too many audit log verifications: a node runs at most %d at a time and %d per minute; try again later", maxRunning, maxKept)
 	}
 	ctx, cancel := context.WithCancel(s.node.Running)
 	job := &verification{done: make(chan struct{})}

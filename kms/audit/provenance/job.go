@@ -73,7 +73,7 @@ func (j *job) finished() bool {
 func (s *Service) ownAnswer(ctx context.Context, q question) (answer, error) {
 	j := s.job(q)
 	if j == nil {
-		return answer{}, errs.Errorf(errs.Busy, "a node traces at most %d tokens at once", maxJobs)
+		return answer{}, errs.Errorf(errs.Busy, "the node is already searching the audit log for %d tokens, which is the limit; try again later", maxJobs)
 	}
 	select {
 	case <-j.done:

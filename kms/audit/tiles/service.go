@@ -69,19 +69,20 @@ func (s *Service) read(ctx context.Context, c *node.Call, name string, q questio
 			return err
 		}
 		if t == nil {
-			return errs.Errorf(errs.NotFound, "no tree has this id; sys/audit-log/trees lists them")
+			return errs.Errorf(errs.NotFound, "no audit log tree has this ID; list the trees with GET sys/audit-log/trees")
 		}
 		members, err := s.node.Machine.Membership()
 		if err != nil {
 			return err
 		}
 		if m := members.Member(t.Node); m == nil || m.Removed {
-			return errs.Errorf(errs.NotFound, "node %s was removed, and its tiles with it; sys/audit-log/trees has its last checkpoint", t.Node)
+			return errs.Errorf(errs.NotFound, "the hash tiles are unavailable because node %s was removed; "+
+				"get its last checkpoint from sys/audit-log/trees", t.Node)
 		}
 		a, why := s.ask.Ask(ctx, t.Node, q)
 		switch data = a.Data; {
 		case why != "":
-			return errs.Errorf(errs.Busy, "node %s has the tree, and did not answer: %s", t.Node, why)
+			return errs.Errorf(errs.Busy, "node %s, which stores this audit log tree, did not respond: %s", t.Node, why)
 		case a.Absent != "":
 			return errs.Errorf(errs.NotFound, "%s", a.Absent)
 		case a.Damaged:
@@ -114,9 +115,9 @@ func (s *Service) own(ctx context.Context, q question) (answer, error) {
 	tile, ok := parseTile(q.Tile)
 	switch {
 	case strings.HasPrefix(q.Tile, "tile/entries/"):
-		return answer{Absent: "entry bundles are not served; records come by search and sinks"}, nil
+		return answer{Absent: "Signet doesn't serve entry bundles; get the records with 'signet audit search' or from an audit sink"}, nil
 	case q.Tile != "" && !ok:
-		return answer{Absent: "this is no path of a tile, such as tile/0/000, tile/0/x001/234 or tile/1/000.p/5"}, nil
+		return answer{Absent: "the tile path is invalid; valid examples are tile/0/000, tile/0/x001/234, and tile/1/000.p/5"}, nil
 	}
 	v, t, err := s.find(ctx, q.Tree, func(t *auditstate.Tree) bool { return ok && merkle.InTree(tile, t.Head.Size) })
 	if err != nil {
@@ -134,7 +135,7 @@ func (s *Service) own(ctx context.Context, q question) (answer, error) {
 		}
 		return answer{Data: append(signed.Checkpoint, c.Cosignatures...)}, nil
 	case !merkle.InTree(tile, t.Head.Size):
-		return answer{Absent: "the checkpoint does not reach this tile yet"}, nil
+		return answer{Absent: "this tile isn't covered by a checkpoint yet"}, nil
 	}
 	data, err := s.node.Audit.Tree(t.ID).ProvenTile(t.Head.Tree(), tile)
 	switch {

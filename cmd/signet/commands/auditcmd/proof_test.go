@@ -45,8 +45,8 @@ func TestProveChoosesTheRecord(t *testing.T) {
 	for want, got := range map[string]choice{
 		"2: jwt/token, ok":       outcome(numbered(intent, ok, alarm), "r"),
 		"2: jwt/token, withheld": outcome(numbered(ok, withheld, intent), "r"),
-		"1: the intent of jwt/token no record tells the outcome":              outcome(numbered(intent), "r"),
-		"1: jwt/sign, ok it is a batch, whose items are in seqs 2-3":          outcome(numbered(batch, chunk, chunk), "r"),
+		"1: the intent of jwt/token the audit log shows that this write was attempted":              outcome(numbered(intent), "r"),
+		"1: jwt/sign, ok this request is a batch, and its items are in separate records (seqs 2-3)": outcome(numbered(batch, chunk, chunk), "r"),
 		"2: jwt/token, which issued":                                          issuing(numbered(verified, ok), "j"),
 		"2: the part of a batch of jwt/sign that issued the token, as item 1": issuing(numbered(batch, chunk), "j"),
 		"0 ": issuing(numbered(verified, chunk), "j"),

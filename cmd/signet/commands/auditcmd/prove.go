@@ -58,7 +58,7 @@ and sudo on sys/audit-hash.`,
 	return c.Action(cmd, func(ctx context.Context, _ []string) (err error) {
 		ways := []string{flags.filter.RequestID, flags.filter.JTI, flags.seqs, flags.valueFile}
 		if len(slices.DeleteFunc(ways, func(s string) bool { return s == "" })) != 1 {
-			return cli.Usage(cmd, "name the record in one way: --request-id, --jti, --signature-file, or --node with --seq")
+			return cli.Usage(cmd, "select the record with exactly one of --request-id, --jti, --signature-file, or --node with --seq")
 		}
 		if (flags.valueFile == "") != (flags.filter.Key == "") || flags.filter.Key == "" && flags.filter.Mount != "" {
 			return cli.Usage(cmd, "--signature-file needs --key, and --key and --mount need --signature-file")
@@ -71,7 +71,7 @@ and sudo on sys/audit-hash.`,
 			return err
 		}
 		if r.filter.FromSeq != r.filter.ToSeq {
-			return cli.Usage(cmd, "a receipt proves one record, so --seq is one number")
+			return cli.Usage(cmd, "--seq must be one number, because a receipt proves one record")
 		}
 		cl, err := c.Connect()
 		if err != nil {
@@ -134,13 +134,13 @@ func (r *run) choose(ctx context.Context) (took choice, err error) {
 	if took.Seq != 0 {
 		return took, nil
 	}
-	err = errors.New("no record has this request id")
+	err = errors.New("no audit record has this request ID")
 	hint := "list recent requests with: signet audit search --since 1h -o json"
 	if r.filter.JTI != "" {
-		err, hint = errors.New("no record shows that a token with this jti was issued"), "for the token's state see: signet jwt status"
+		err, hint = errors.New("no record shows that a token with this jti was issued"), "check the token's status with: signet jwt status"
 	}
 	if len(found) > 0 {
-		hint = fmt.Sprintf("other records name it; prove the first with: signet audit prove --node %s --seq %d", found[0].Node, found[0].Seq)
+		hint = fmt.Sprintf("other records mention this jti; prove the first with: signet audit prove --node %s --seq %d", found[0].Node, found[0].Seq)
 	}
 	return took, r.noRecord(s, err, hint)
 }
@@ -158,12 +158,13 @@ func outcome(records []wire.AuditRecord, id string) (took choice) {
 		case f.text("outcome") != "":
 			took, decided = choice{AuditRecord: rec, what: fmt.Sprintf(": %s, %s", cmp.Or(f.text("operation"), f.text("path")), outcomeOf(f))}, true
 		case !decided:
-			took = choice{rec, ": the intent of " + f.text("operation"), "no record tells the outcome of this write"}
+			took = choice{rec, ": the intent of " + f.text("operation"), "the audit log shows that this write was attempted, but not whether it succeeded"}
 		}
 	}
 	if len(chunks) > 0 {
 		all := wire.AuditSeqs{From: chunks[0].From, To: chunks[len(chunks)-1].To}
-		took.more = fmt.Sprintf("it is a batch, whose items are in %s; prove them with: signet audit prove --node %s --seq %d", all, took.Node, all.From)
+		took.more = fmt.Sprintf("this request is a batch, and its items are in separate records (%s); "+
+			"prove them with: signet audit prove --node %s --seq %d", all, took.Node, all.From)
 	}
 	return took
 }
@@ -185,7 +186,7 @@ func issuing(records []wire.AuditRecord, jti string) choice {
 			if item.text("jti") == jti && item.text("code") == "" {
 				return choice{
 					rec, fmt.Sprintf(": the part of a batch of %s that issued the token, as item %s", op.Name, item.text("index")),
-					fmt.Sprintf("the batch's own record names the caller; prove it with: signet audit prove --node %s --seq %s", rec.Node, request.text("seq")),
+					fmt.Sprintf("the caller is in the batch's main record; prove it with: signet audit prove --node %s --seq %s", rec.Node, request.text("seq")),
 				}
 			}
 		}

@@ -45,7 +45,7 @@ func (r *run) chooseSignature(ctx context.Context) (took choice, err error) {
 // noRecord returns the error for a search that found nothing to prove.
 func (r *run) noRecord(s searched, err error, hint string) error {
 	if incomplete := r.finish(s.AuditCoverage); incomplete != nil {
-		r.Note(err.Error() + ", as far as the logs could be searched")
+		r.Note(err.Error() + ", but some audit logs couldn't be searched completely")
 		return incomplete
 	}
 	return cli.WithHints(err, hint)

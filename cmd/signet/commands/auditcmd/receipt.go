@@ -1,7 +1,6 @@
 package auditcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,8 +92,9 @@ as InRelease. For a detached OpenPGP signature or a cosign bundle, add
 
 func (k *receiptCheck) checkUsage(cmd *cobra.Command, receiptName string) error {
 	if k.trustFile == "" {
-		return cli.UsageError("--trust is missing: anybody can sign a receipt with a key of their own",
-			"the cluster's keys come from: signet audit trust > FILE")
+		return cli.UsageError("--trust is missing; it names the file with the cluster's public keys, "+
+			"which are needed to detect a forged receipt",
+			"create the trust file with: signet audit trust > FILE")
 	}
 
 	inputs := []string{receiptName, k.trustFile, k.files.file, k.files.signatureFile, k.required.key}
@@ -226,17 +226,34 @@ func describeReceipt(r *auditproof.Receipt, f fields) []cli.Row {
 	for _, item := range f.items() {
 		add("item "+item.text("index"), item.phrase("code", "refused: %s", "jti", "jti %s", "key_version", "version %s", "input", "input %s", "output", "output %s", "claims", "claims %s"))
 	}
-	add("hashed", cmp.Or(map[string]string{
-		auditproof.HashedWhenWritten: "when it was written",
-		auditproof.HashedReadBack:    "from disk, after the process that wrote it had ended; a change until then would not show",
-		auditproof.HashedAdopted:     "from disk, when the tree began; a change until then would not show",
-	}[r.Hashed], r.Hashed))
+	if r.Hashed != "" {
+		rows = append(rows, cli.Row{"hashed", describeHashing(r.Hashed)})
+	}
 	add("log", r.Origin)
 	add("checkpoint", fmt.Sprintf("of %d records, accepted at %s", r.Size, cli.Cell(r.Accepted)))
 	for _, c := range r.Cosigned {
 		add("cosigned", fmt.Sprintf("by %s at %s", c.Witness, cli.Cell(c.Time)))
 	}
 	return rows
+}
+
+// describeHashing says when a record became part of the hash tree.
+func describeHashing(hashed string) any {
+	switch hashed {
+	case auditproof.HashedWhenWritten:
+		return "when it was written"
+	case auditproof.HashedReadBack:
+		return cli.Variant{
+			Piped:    "from disk, after the process that wrote it had ended; a change until then would not show",
+			Terminal: "after a restart, so a change made while the node was down can't be detected",
+		}
+	case auditproof.HashedAdopted:
+		return cli.Variant{
+			Piped:    "from disk, when the tree began; a change until then would not show",
+			Terminal: "when the node began to hash its existing log, so an earlier change can't be detected",
+		}
+	}
+	return hashed
 }
 
 // phrase takes pairs of a field's name and a format, and joins the fields that are there.

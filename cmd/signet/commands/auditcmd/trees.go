@@ -70,7 +70,7 @@ sys/audit-log/checkpoint.`,
 		var lacks []string
 		for _, l := range logs.Logs {
 			if l.State == wire.AuditTreeActive && l.Why != "" {
-				lacks = append(lacks, fmt.Sprintf("node %s did not answer, so its checkpoint is that of %s: %s", l.NodeID, cli.Cell(l.Time), verdict.Why(l.Why)))
+				lacks = append(lacks, fmt.Sprintf("node %s did not respond, so the file contains its older checkpoint from %s: %s", l.NodeID, cli.Cell(l.Time), verdict.Reword(verdict.Why(l.Why))))
 			}
 		}
 		return printOfLogs(c, checkpointFile(), auditproof.FormatCheckpoints(logs), logs, lacks)
@@ -80,7 +80,7 @@ sys/audit-log/checkpoint.`,
 // printOfLogs prints a file about all logs. If it lacks something, it says what and returns cli.ErrIncomplete.
 func printOfLogs(c *cli.Env, f proofFile, text []byte, logs wire.AuditLogs, lacks []string) error {
 	for _, node := range logs.Without {
-		lacks = append(lacks, fmt.Sprintf("node %s is not in the file: %s", node, verdict.NoTree))
+		lacks = append(lacks, fmt.Sprintf("node %s is not in the file: %s", node, verdict.Reword(verdict.NoTree)))
 	}
 	result := map[string]any{f.member: string(text), "logs": logs.Logs, "incomplete": len(lacks) > 0}
 	if err := c.Print(result, fileText(c, string(text))); err != nil || len(lacks) == 0 {
@@ -122,14 +122,14 @@ sudo on sys/audit-log/acknowledge.`,
 		for _, word := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " ")) {
 			n, err := strconv.ParseUint(strings.TrimPrefix(word, "#"), 10, 64)
 			if err != nil || n == 0 {
-				return cli.UsageError("the arguments are numbers of findings, from 1", "signet audit verify shows them; put a reason of several words in quotes")
+				return cli.UsageError("each argument must be the number of a finding, such as 1", `list the findings with "signet audit verify", and put quotes around a --reason that has several words`)
 			}
 			if !slices.Contains(numbers, n) {
 				numbers = append(numbers, n)
 			}
 		}
 		if strings.TrimSpace(*reason) == "" {
-			return cli.Usage(cmd, "--reason is missing; it stays on record with the findings")
+			return cli.Usage(cmd, "--reason is missing; give an explanation to store with the findings")
 		}
 		cl, err := c.Connect()
 		if err != nil {

@@ -65,7 +65,7 @@ witness didn't respond.`,
 		}
 		if *since != "" {
 			if _, _, err := timeRange(*since, "", time.Now()); err == nil && !cli.IsFile(*since) {
-				return cli.UsageError("here --since takes a file of checkpoints, not a time", "save one for the next verification with: signet audit checkpoint > FILE")
+				return cli.UsageError("for this command, --since takes a file of checkpoints, not a time", "save one for the next verification with: signet audit checkpoint > FILE")
 			}
 			if o.Since, err = readParsed(c, checkpointFile(), *since, auditproof.ParseCheckpoints); err != nil {
 				return err
@@ -89,7 +89,7 @@ func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
 	v, err := cl.Sys().VerifyAudit(ctx, func(v wire.AuditVerification) {
 		for _, l := range v.Logs {
 			if !l.Done && l.Progress > 0 {
-				c.Note(fmt.Sprintf("node %s: at seq %d of %d", cli.Printable(l.NodeID), l.Progress, l.LastSeq()))
+				c.Note(fmt.Sprintf("node %s: verifying record %d of %d", cli.Printable(l.NodeID), l.Progress, l.LastSeq()))
 			} else if !l.Done && l.State == wire.AuditTreeActive && l.Why == wire.AuditNodeSilent {
 				c.Note(fmt.Sprintf("node %s: waiting for its checkpoint", cli.Printable(l.NodeID)))
 			}
@@ -99,7 +99,7 @@ func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
 		return err
 	}
 	if len(v.Logs)+len(v.Without) == 0 {
-		return errors.New("the server's answer names no audit log")
+		return errors.New("can't verify anything, because the server's response lists no audit logs")
 	}
 	r := &verdict.Report{Without: v.Without}
 	for _, answer := range v.Logs {
@@ -170,7 +170,7 @@ func continues(ctx context.Context, sys client.Sys, logs []*verdict.Log, saved a
 	l := logs[i]
 	if keys == nil {
 		if keys, err = auditproof.ParseTrust(auditproof.FormatTrust(wire.AuditLogs{Logs: []wire.AuditLog{l.AuditLog}})); err != nil {
-			return s, fmt.Errorf("the server's key for node %s: %w", l.NodeID, err)
+			return s, fmt.Errorf("can't read the public key of node %s's audit log in the server's response: %w", l.NodeID, err)
 		}
 	}
 	return l.Continues(saved, keys, func() (wire.AuditConsistency, error) {

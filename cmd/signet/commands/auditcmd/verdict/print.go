@@ -34,19 +34,21 @@ func NodeOf(origin string) string { return path.Base(path.Dir(origin)) }
 
 // Print writes a paragraph for each log, then what belongs to none, and a line that sums up.
 func (r *Report) Print(w io.Writer) error {
+	say := formatterFor(w)
+
 	var text []byte
 	line := func(indent, label, what string) {
 		text = fmt.Appendf(text, "%s%-11s %s\n", indent, label, cli.Printable(what))
 	}
 	for _, l := range r.Logs {
-		text = fmt.Appendf(text, "node %s: %s\n", cli.Printable(l.NodeID), cli.Printable(l.headline()))
-		l.details(func(label, format string, args ...any) { line("  ", label, fmt.Sprintf(format, args...)) })
+		text = fmt.Appendf(text, "node %s: %s\n", cli.Printable(l.NodeID), cli.Printable(l.headline(say)))
+		l.details(say, func(label, format string, args ...any) { line("  ", label, say(format, args...)) })
 	}
 	for _, node := range r.Without {
-		text = fmt.Appendf(text, "node %s: not compared: %s\n", cli.Printable(node), NoTree)
+		text = fmt.Appendf(text, "node %s: %s\n", cli.Printable(node), say("not compared: %s", phrase(NoTree)))
 	}
 	for _, s := range r.Since {
-		line("", s.Result, fmt.Sprintf("node %s, tree %s: %s", NodeOf(s.Origin), path.Base(s.Origin), s.Detail))
+		line("", s.Result, fmt.Sprintf("node %s, tree %s: %s", NodeOf(s.Origin), path.Base(s.Origin), s.describe(say)))
 	}
 	for _, fault := range r.Faults {
 		line("", "fault", fault)
@@ -87,27 +89,27 @@ func (r *Report) Hints(o Options) []string {
 		slices.ContainsFunc(r.Since, func(s Since) bool { return s.Result == Fork }):
 		return []string{"keep a copy of that node's audit directory, and find out who could write to it; see \"When something is found\" in docs/audit-proof.md"}
 	case !o.AcceptAcknowledged && slices.ContainsFunc(r.Logs, func(l *Log) bool { return l.Verdict == Acknowledged }):
-		return []string{"acknowledged findings count too, unless you add --accept-acknowledged"}
+		return []string{"acknowledged findings still fail the verification; to allow them, add --accept-acknowledged"}
 	}
 	return nil
 }
 
-func (l *Log) headline() string {
+func (l *Log) headline(say formatter) string {
 	switch {
 	case l.Verdict == Whole && len(l.Unhashed)+len(l.Uncovered) > 0:
-		return fmt.Sprintf("whole up to seq %d, apart from the seqs below that nothing proves", l.Compared.To)
+		return say("whole up to seq %[2]d, apart from the seqs below that nothing proves", l.Compared.From, l.Compared.To)
 	case l.Verdict == Whole:
-		return fmt.Sprintf("whole up to seq %d", l.Compared.To)
+		return say("whole up to seq %[2]d", l.Compared.From, l.Compared.To)
 	case len(l.Problems) > 0 && l.Verdict == Acknowledged:
-		return "the log differs from its checkpoint, as acknowledged"
+		return say("the log differs from its checkpoint, as acknowledged")
 	case len(l.Problems) > 0:
 		return "the log differs from its checkpoint"
 	case len(l.Faults) > 0:
-		return "the log is not proved"
+		return say("the log is not proved")
 	case l.Error != "":
-		return "not compared: " + l.Error
+		return say("not compared: %s", l.Error)
 	case !l.Done:
-		return "not compared: " + Why(cmp.Or(l.Why, wire.AuditNodeSilent))
+		return say("not compared: %s", phrase(Why(cmp.Or(l.Why, wire.AuditNodeSilent))))
 	case l.Verdict == Empty:
 		return "no records to compare"
 	}
@@ -115,7 +117,7 @@ func (l *Log) headline() string {
 }
 
 // describeRepair says which part of a finding was repaired.
-func describeRepair(f wire.AuditFinding) string {
+func describeRepair(say formatter, f wire.AuditFinding) string {
 	switch {
 	case f.Kind == wire.AuditForked:
 		return "the witnesses cosigned again"
@@ -124,12 +126,12 @@ func describeRepair(f wire.AuditFinding) string {
 	}
 	var ranges []string
 	for _, seqs := range f.Repaired.Seqs {
-		ranges = append(ranges, seqs.String())
+		ranges = append(ranges, say("%s", seqs))
 	}
 	return strings.Join(ranges, ", ") + " repaired"
 }
 
-func (l *Log) details(add func(label, format string, args ...any)) {
+func (l *Log) details(say formatter, add func(label, format string, args ...any)) {
 	for _, p := range l.Problems {
 		if !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool { return f.AuditProblem == p && f.Repaired == nil }) {
 			add("problem", "%s", p)
@@ -141,19 +143,19 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 	for _, f := range l.Findings {
 		state := "not acknowledged"
 		if a := f.Acknowledged; a != nil {
-			state = fmt.Sprintf("acknowledged by %s at %s: %s", a.By, cli.Cell(a.Time), a.Reason)
+			state = say("acknowledged by %s at %s: %s", a.By, cli.Cell(a.Time), a.Reason)
 		}
 		if slices.Contains(l.Supplied, f.Number) {
-			state = "these files have the records; " + state
+			state = say("these files have the records; %s", state)
 		}
 		if f.Repaired == nil && slices.Contains(l.Problems, f.AuditProblem) {
-			state = "still so; " + state
+			state = say("still so; %s", state)
 		}
 		if f.Detail != "" {
 			state = f.Detail + "; " + state
 		}
 		if r := f.Repaired; r != nil {
-			state += fmt.Sprintf("; %s at %s", describeRepair(f), cli.Cell(r.Time))
+			state += say("; %s at %s", describeRepair(say, f), cli.Cell(r.Time))
 		}
 		add(fmt.Sprint("finding ", f.Number), "%s; found at %s; %s", f.AuditProblem, cli.Cell(f.Time), state)
 	}
@@ -163,7 +165,7 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 		signature = "signed by a key of the trust file"
 	}
 	if l.Size > 0 {
-		add("checkpoint", "%s, accepted at %s; %s", wire.AuditSeqs{From: l.FirstSeq, To: l.LastSeq()}, cli.Cell(l.Time), signature)
+		add("checkpoint", "%s, accepted at %s; %s", wire.AuditSeqs{From: l.FirstSeq, To: l.LastSeq()}, cli.Cell(l.Time), phrase(signature))
 	}
 	for _, c := range l.Cosigned {
 		add("cosigned", "up to seq %d by %s at %s", l.CosignedTo, c.Witness, cli.Cell(c.Time))
@@ -174,7 +176,7 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 	for _, w := range l.Witnesses {
 		state := "has never cosigned"
 		if w.Size > 0 {
-			state = fmt.Sprintf("cosigned up to seq %d at %s", l.FirstSeq+uint64(w.Size)-1, cli.Cell(w.Time))
+			state = say("cosigned up to seq %d at %s", l.FirstSeq+uint64(w.Size)-1, cli.Cell(w.Time))
 		}
 		if w.Error != "" {
 			state += "; " + w.Error

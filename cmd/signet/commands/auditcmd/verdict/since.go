@@ -16,6 +16,10 @@ type Since struct {
 	Size   int64  `json:"size"`   // of the saved checkpoint
 	Result string `json:"result"` // one of the constants below
 	Detail string `json:"detail"`
+
+	// The source of Detail, if a terminal may word it differently.
+	format string
+	args   []any
 }
 
 // Values of Since.Result.
@@ -30,7 +34,21 @@ const (
 
 // About returns a result for a saved checkpoint.
 func About(saved auditproof.SavedCheckpoint, result, format string, args ...any) Since {
-	return Since{saved.Origin, saved.N, result, fmt.Sprintf(format, args...)}
+	return Since{
+		Origin: saved.Origin,
+		Size:   saved.N,
+		Result: result,
+		Detail: fmt.Sprintf(format, args...),
+		format: format,
+		args:   args,
+	}
+}
+
+func (s Since) describe(say formatter) string {
+	if s.format == "" {
+		return s.Detail
+	}
+	return say(s.format, s.args...)
 }
 
 // Continues checks that the checkpoint of l extends a saved one. It calls prove only if that takes a
@@ -56,7 +74,7 @@ func (l *Log) Continues(saved auditproof.SavedCheckpoint, keys *auditproof.Trust
 	case proof.Why == wire.AuditRewritten:
 		return About(saved, Unknown, "there is no proof from seq %d, because the hash tiles are missing or wrong", last), nil
 	case proof.Why != "":
-		return About(saved, Unknown, "there is no proof from seq %d, because the node did not answer: %s", last, Why(proof.Why)), nil
+		return About(saved, Unknown, "there is no proof from seq %d, because the node did not answer: %s", last, phrase(Why(proof.Why))), nil
 	case saved.N > 0 && auditproof.CheckConsistency(saved.Tree, now, proof.Proof) != nil:
 		return About(saved, Fork, "the records up to seq %d are not those of the saved checkpoint", last), nil
 	case l.State == wire.AuditTreeEnded:
