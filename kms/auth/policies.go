@@ -26,9 +26,21 @@ const legacyPolicyPath = "sys/policy"
 // WritePolicy stores a named policy. The caller needs the update capability. Errors: errs.BadPolicy
 // with the position of the mistake, errs.PolicyProtected for root.
 func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text string) error {
+	return s.writePolicy(ctx, c, name, text, false)
+}
+
+// CreatePolicy is like WritePolicy, but returns errs.BadRequest if the policy exists, or if a token, a role, or an
+// application names it.
+func (s *Service) CreatePolicy(ctx context.Context, c *node.Call, name, text string) error {
+	return s.writePolicy(ctx, c, name, text, true)
+}
+
+func (s *Service) writePolicy(ctx context.Context, c *node.Call, name, text string, requireUnused bool) error {
 	if err := s.requireCanonicalName(c, name); err != nil {
 		return err
 	}
+
+	var warnings []string
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		if err := policy.ValidName(name); err != nil {
 			return nil, errs.InField("name", err)
@@ -52,8 +64,14 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 				return nil, err
 			}
 		}
+		if warnings, err = checkPolicyHolders(c, name, requireUnused); err != nil {
+			return nil, err
+		}
 		return &authstate.PutPolicy{Policy: authstate.Policy{Name: name, Text: text}}, nil
 	})
+	if err == nil {
+		c.WarnMinor(warnings...)
+	}
 	return err
 }
 
