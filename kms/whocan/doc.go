@@ -7,4 +7,5 @@
 // A test in package api checks this against the route table, and lists the routes that are left out.
 //
 // Start reading at [Service.Lookup]. target.go lists the requests, and evaluate.go applies policies to them.
+// creation.go finds the access that callers can gain by creating tokens.
 package whocan

@@ -32,17 +32,28 @@ type evaluator struct {
 	// relevant has the sorted policies whose best rule for some request grants a needed capability. The
 	// deciding rule of a set is also the best rule of its own policy, so a set without these allows nothing.
 	relevant []string
+	// creators is like relevant, for the requests that create tokens.
+	creators []string
+	alone    map[string]policy.Caller // a policy in relevant or creators → a caller with only that policy
 }
 
 func newEvaluator(ctx context.Context, s *state.State, t *target) *evaluator {
-	e := &evaluator{target: t, ctx: ctx, state: s, bySet: map[string]rights{}}
+	e := &evaluator{target: t, ctx: ctx, state: s, bySet: map[string]rights{}, alone: map[string]policy.Caller{}}
+	creations := creationRequests(s)
 	for _, name := range s.PolicyNames() {
 		if ctx.Err() != nil {
 			break
 		}
-		acl := e.caller([]string{name}).ACL
-		if slices.ContainsFunc(t.requests, func(r request) bool { return acl.Capabilities(r.path)&r.need != 0 }) {
+
+		caller := e.caller([]string{name})
+		helps := func(r request) bool { return caller.ACL.Capabilities(r.path)&r.need != 0 }
+		if slices.ContainsFunc(t.requests, helps) {
 			e.relevant = append(e.relevant, name)
+			e.alone[name] = caller
+		}
+		if slices.ContainsFunc(creations, helps) {
+			e.creators = append(e.creators, name)
+			e.alone[name] = caller
 		}
 	}
 	return e
@@ -84,4 +95,38 @@ func (e *evaluator) rightsOf(names ...string) rights {
 	}
 	e.bySet[set] = all
 	return all
+}
+
+// smallestSets returns the candidates that allow r alone, and the pairs that allow it only together. Pairs are enough,
+// because no request needs more than sudo and one other capability.
+func (e *evaluator) smallestSets(candidates []string, r request) (sets [][]string) {
+	if e.ctx.Err() != nil {
+		return nil
+	}
+
+	var onlySudo, withoutSudo []string
+	for _, name := range candidates {
+		caller := e.alone[name]
+		switch granted := caller.ACL.Capabilities(r.path) & r.need; {
+		case granted == 0:
+		case caller.Allow(r.path, r.need):
+			sets = append(sets, []string{name})
+		case granted == policy.Sudo:
+			onlySudo = append(onlySudo, name)
+		default:
+			withoutSudo = append(withoutSudo, name)
+		}
+	}
+
+	for _, first := range onlySudo {
+		for _, second := range withoutSudo {
+			if e.ctx.Err() != nil {
+				return sets
+			}
+			if pair := []string{first, second}; e.caller(pair).Allow(r.path, r.need) {
+				sets = append(sets, pair)
+			}
+		}
+	}
+	return sets
 }

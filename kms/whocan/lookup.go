@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
@@ -18,6 +17,9 @@ type lookup struct {
 	*evaluator
 	view          *replica.View
 	byApplication map[string]rights // application → the rights of its roles; roles fills it in
+	creation      *creation
+	indirect      []wire.IndirectAccess // policies and roles fill it in
+	tokenCaveats  []string              // roles fills it in
 }
 
 // list appends e with its rights, if it has any.
@@ -29,6 +31,22 @@ func (l *lookup) list(all []wire.AccessEntry, e wire.AccessEntry, r rights) []wi
 	return append(all, e)
 }
 
+// listIndirect notes what e gains by creating tokens, if anything.
+func (l *lookup) listIndirect(kind string, e wire.AccessEntry, g gain) {
+	if g.operations != 0 {
+		e.Operations = l.names(g.operations)
+		l.indirect = append(l.indirect, wire.IndirectAccess{Kind: kind, AccessEntry: e, Via: g.via})
+	}
+}
+
+// tokenCaveat adds a caveat that affects only the count of tokens.
+func (l *lookup) tokenCaveat(text string) {
+	l.caveat(text)
+	if !slices.Contains(l.tokenCaveats, text) {
+		l.tokenCaveats = append(l.tokenCaveats, text)
+	}
+}
+
 func (l *lookup) blocked(application string) bool {
 	return application != "" && access.CheckApplication(l.view, application) != nil
 }
@@ -37,14 +55,17 @@ func (l *lookup) policies() (all []wire.AccessEntry) {
 	for _, name := range l.relevant {
 		all = l.list(all, wire.AccessEntry{Name: name}, rights{operations: l.rightsOf(name).operations})
 	}
+	for _, name := range l.creators {
+		l.listIndirect("policy", wire.AccessEntry{Name: name}, l.creation.gainOfToken([]string{name}))
+	}
 	return all
 }
 
 func (l *lookup) roles() (all []wire.AccessEntry) {
 	for _, m := range l.view.Mounts().All() {
-		add := func(name string, s *authstate.TokenSettings, r rights, closed bool) {
+		add := func(name string, s *authstate.TokenSettings, r rights, g gain, closed bool) {
 			if r.operations != 0 && s.YieldsBatch(m) {
-				l.caveat("a role at " + m.Name() + " issues batch tokens, which aren't stored and can't be counted")
+				l.tokenCaveat("a role at " + m.Name() + " issues batch tokens, which aren't stored and can't be counted")
 			}
 			if s.Application != "" {
 				l.byApplication[s.Application] = l.byApplication[s.Application].with(r)
@@ -52,7 +73,18 @@ func (l *lookup) roles() (all []wire.AccessEntry) {
 			e := wire.AccessEntry{Name: name, Mount: m.Name(), Type: m.Type, Application: s.Application}
 			e.Blocked = closed || l.blocked(s.Application)
 			all = l.list(all, e, r)
+			l.listIndirect("role", e, g)
 		}
+		addLogin := func(name string, s *authstate.TokenSettings, closed bool) {
+			policies := s.LoginPolicies(l.view.Application(s.Application))
+
+			var g gain
+			if canCreate := s.Uses == 0 && !s.YieldsBatch(m); canCreate {
+				g = l.creation.gainOfToken(policies)
+			}
+			add(name, s, l.rightsOf(policies...), g, closed)
+		}
+
 		switch {
 		case m.Deleted != 0:
 		case m.Type == mounts.TokenMount:
@@ -61,41 +93,21 @@ func (l *lookup) roles() (all []wire.AccessEntry) {
 				if authstate.NamesBatch(role.TokenType) {
 					s.TokenType = authstate.BatchType
 				}
-				add(name, s, l.ofTokenRole(role), false)
+				r, g := l.creation.ofTokenRole(name)
+				add(name, s, r, g, false)
 			}
 		case m.Type == mounts.AppRoleMount:
 			for _, name := range l.view.AppRoleNames(m) {
 				s := &l.view.AppRole(m.RoleName(name)).TokenSettings
-				add(name, s, l.ofLogin(s), false)
+				addLogin(name, s, false)
 			}
 		case m.IsExternal():
 			for _, role := range l.view.ExternalRoles(m) {
-				add(role.ShortName(), &role.TokenSettings, l.ofLogin(&role.TokenSettings), role.Closed)
+				addLogin(role.ShortName(), &role.TokenSettings, role.Closed)
 			}
 		}
 	}
 	return all
-}
-
-func (l *lookup) ofLogin(s *authstate.TokenSettings) rights {
-	return l.rightsOf(s.LoginPolicies(l.view.Application(s.Application))...)
-}
-
-// ofTokenRole adds up the role's policies, together and one by one. Whoever creates a token chooses among
-// them, and can leave out a policy that denies. Only a root token can choose the root policy.
-func (l *lookup) ofTokenRole(role *authstate.TokenRole) rights {
-	if l.ctx.Err() != nil {
-		return rights{}
-	}
-	offered := slices.DeleteFunc(slices.Concat(role.Allowed, l.relevant), func(name string) bool {
-		return name == policy.RootName || !auth.RoleOffers(role, name)
-	})
-	var alone rights
-	for _, name := range offered {
-		r := l.rightsOf(name)
-		alone = rights{alone.operations | r.operations, append(alone.policies, r.policies...)}
-	}
-	return alone.with(l.rightsOf(offered...))
 }
 
 // applications must be called after roles. An application without a role has the rights of its own policies.
@@ -145,7 +157,18 @@ func (l *lookup) tokens(now int64) wire.AccessTokens {
 	out, counts := wire.AccessTokens{ByOperation: map[string]int{}}, map[operationSet]int{}
 	out.Total = l.view.CountTokens(func(t *authstate.Token) bool {
 		allowed := l.rightsOf(t.Policies...).operations
-		if allowed == 0 || t.IsSession() || t.Exhausted() || !access.TokenAlive(l.view, t, now) || l.blocked(t.Application) {
+		gains := t.Uses == 0 && l.creation.gainOfToken(t.Policies).operations != 0
+		if allowed == 0 && !gains {
+			return false
+		}
+		if t.IsSession() || t.Exhausted() || !access.TokenAlive(l.view, t, now) || l.blocked(t.Application) {
+			return false
+		}
+
+		if gains {
+			out.Indirect++
+		}
+		if allowed == 0 {
 			return false
 		}
 		if counts[allowed]++; t.Root() {
@@ -161,5 +184,6 @@ func (l *lookup) tokens(now int64) wire.AccessTokens {
 			out.ByOperation[name] += n
 		}
 	}
+	out.Caveats = l.tokenCaveats
 	return out
 }

@@ -40,14 +40,17 @@ func (s *Service) Lookup(ctx context.Context, c *node.Call, req wire.AccessReque
 			return err
 		}
 		l := &lookup{evaluator: newEvaluator(ctx, c.View.State, t), view: c.View, byApplication: map[string]rights{}}
+		l.creation = newCreation(l.evaluator)
 		out = wire.AccessData{
 			Operations:   t.operations,
-			Policies:     s.shorten(t, "policies", l.policies()),
-			Roles:        s.shorten(t, "roles", l.roles()),
-			Applications: s.shorten(t, "applications", l.applications()),
-			Clients:      s.shorten(t, "clients", l.clients()),
+			Policies:     shorten(s, t, "policies", l.policies()),
+			Roles:        shorten(s, t, "roles", l.roles()),
+			Applications: shorten(s, t, "applications", l.applications()),
+			Clients:      shorten(s, t, "clients", l.clients()),
 			Tokens:       l.tokens(c.Now()),
+			ApprovalRule: t.approvalRule,
 		}
+		out.Indirect = shorten(s, t, "token creators", l.indirect)
 		if ctx.Err() != nil {
 			t.caveat("the lookup ran out of time, so all lists and counts may be too small")
 		}
@@ -57,7 +60,7 @@ func (s *Service) Lookup(ctx context.Context, c *node.Call, req wire.AccessReque
 	return out, err
 }
 
-func (s *Service) shorten(t *target, kind string, entries []wire.AccessEntry) []wire.AccessEntry {
+func shorten[Entry any](s *Service, t *target, kind string, entries []Entry) []Entry {
 	if len(entries) <= s.maxEntries {
 		return entries
 	}

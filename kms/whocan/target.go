@@ -26,6 +26,8 @@ type target struct {
 	issuer     string   // "" for a key
 	profiles   []string // the issuer's profiles that the lookup is about
 	caveats    []string
+
+	approvalRule *wire.ApprovalRule
 }
 
 // request is one way to perform an operation.
@@ -89,6 +91,7 @@ func findTarget(ctx context.Context, c *node.Call, a *gate.Admission, req wire.A
 	a.Record.Key = k.Name
 	a.Note("mount", ref.Mount)
 	t := keyTarget(ref.Mount, k)
+	t.approvalRule = transit.ApprovalRuleOf(c.View.State, k)
 	for _, issuer := range jwt.IssuersEncryptingWith(c.View, k) {
 		t.caveat("the issuer " + issuer + " encrypts tokens with this key, and its callers aren't listed; look up that issuer too")
 	}

@@ -20,6 +20,8 @@ func newPolicyWhoCanCommand(c *cli.Env) *cobra.Command {
 		Long: `Lists the policies, roles, applications, and OAuth clients that can use a key,
 an issuer, or a profile, and counts the service tokens that can. Signet
 evaluates the policies as it does for a request, including their deny rules.
+It also lists who can get more access by creating another token, and shows the
+key's approval rule.
 
 Exits with 5 if the result is incomplete. Requires update and sudo on
 sys/policies/access.`,
@@ -88,11 +90,7 @@ func accessTables(found wire.AccessData) func(io.Writer) error {
 	rows := []cli.Row{{"KIND", "NAME", "OPERATIONS", "POLICIES"}}
 	add := func(kind string, entries []wire.AccessEntry) {
 		for _, e := range entries {
-			operations := strings.Join(e.Operations, ", ")
-			if e.Blocked {
-				operations += " (blocked)"
-			}
-			rows = append(rows, cli.Row{kind, path.Join(e.Mount, e.Name), operations, strings.Join(e.Policies, ", ")})
+			rows = append(rows, cli.Row{kind, path.Join(e.Mount, e.Name), describeOperations(e), strings.Join(e.Policies, ", ")})
 		}
 	}
 	add("policy", found.Policies)
@@ -113,6 +111,52 @@ func accessTables(found wire.AccessData) func(io.Writer) error {
 		}
 		_, err := fmt.Fprintf(w, "\nservice tokens with access: %d, including %d with the root policy\nby operation: %s\n",
 			found.Tokens.Total, found.Tokens.Root, cli.Printable(strings.Join(counts, ", ")))
+		if err != nil {
+			return err
+		}
+
+		if _, err := io.WriteString(w, accessNotes(found)); err != nil {
+			return err
+		}
+		return printIndirectAccess(w, found)
+	}
+}
+
+// accessNotes returns the lines that qualify the lists and counts.
+func accessNotes(found wire.AccessData) string {
+	notes := "batch tokens: not counted; they keep their policies until they expire\n"
+	if rule := found.ApprovalRule; rule != nil {
+		notes += fmt.Sprintf("approval rule: signing also needs approval from %d of these people: %s\n",
+			rule.Required, cli.Cell(rule.Approvers))
+		if rule.RequesterRole != "" {
+			role := path.Join(rule.RequesterMount, rule.RequesterRole)
+			notes += "only this role can request approval: " + cli.Printable(role) + "\n"
+		}
+	}
+	return notes
+}
+
+func printIndirectAccess(w io.Writer, found wire.AccessData) error {
+	if len(found.Indirect) == 0 && found.Tokens.Indirect == 0 {
+		return nil
+	}
+
+	rows := []cli.Row{{"KIND", "NAME", "ADDED OPERATIONS", "CREATES A TOKEN AT"}}
+	for _, e := range found.Indirect {
+		rows = append(rows, cli.Row{"indirect-" + e.Kind, path.Join(e.Mount, e.Name), describeOperations(e.AccessEntry), e.Via})
+	}
+
+	_, err := fmt.Fprintf(w, "\nservice tokens that can create a token with more access: %d\n", found.Tokens.Indirect)
+	if err != nil || len(found.Indirect) == 0 {
 		return err
 	}
+	return cli.Columns(rows...)(w)
+}
+
+func describeOperations(e wire.AccessEntry) string {
+	operations := strings.Join(e.Operations, ", ")
+	if e.Blocked {
+		operations += " (blocked)"
+	}
+	return operations
 }
