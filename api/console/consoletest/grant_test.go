@@ -69,7 +69,7 @@ func TestGrantAccess(t *testing.T) {
 	wantStatus(t, n.Get("sys/policies/acl/taken", n.Root()), http.StatusNotFound)
 	rejected("Use only letters", grantName, "a/b")
 	p.Fill("Application", "shop")
-	p.Await("Instances of shop will be able to encrypt with team/eu/cards, and to issue tokens with acme/access.")
+	p.Await("new role a/b will be able to encrypt with team/eu/cards, and to issue tokens with acme/access.")
 	grant(" Shop ")
 	if saved := p.download("Download", "shop.hcl"); saved != p.code() {
 		t.Errorf("the download differs from the page:\n%s", saved)

@@ -23,7 +23,7 @@ func TestSession(t *testing.T) {
 	p.check("login")
 	for _, c := range [][2]string{ // neighbours have different hints, so that none is left over
 		{n.Shares()[0], "unseal share, and it was not sent"}, {"eyJhbGciOiJub25lIn0.e30.", "This is a JWT"},
-		{"Unseal Key 1: " + n.Shares()[0], "unseal share, and it was not sent"}, {"sgt.é", "characters that no token has"},
+		{"Unseal Key 1: " + n.Shares()[0], "unseal share, and it was not sent"}, {"sgt.é", "invalid characters"},
 	} {
 		p.Fill("Your token", c[0])
 		p.Press("Enter")

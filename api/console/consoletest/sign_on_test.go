@@ -200,7 +200,7 @@ func TestSingleSignOn(t *testing.T) {
 
 	t.Run("refusals", func(t *testing.T) {
 		p := s.open(t, "#/issuers")
-		p.Click("Use another role than the default")
+		p.Click("Use a different role")
 		p.Fill("Role at auth/corp/sso", "cli")
 		p.Press("Enter")
 		p.Await("allowed_redirect_uris", s.redirectURI("corp/sso"))
@@ -220,7 +220,7 @@ func TestSingleSignOn(t *testing.T) {
 		p.showsMarkupAsText()
 		p.keepsNothingOfTheLogin()
 
-		p.Click("Use another role than the default")
+		p.Click("Use a different role")
 		p.Fill("Role at auth/corp/sso", "once")
 		p.Press("Enter")
 		p.Click("Allow")

@@ -69,10 +69,10 @@ function App() {
   const wasSealed = useRef(false);
   wasSealed.current ||= !!sealed;
   const answered = node.data || node.error;
-  useEffect(() => {
+  useLayoutEffect(() => { // a later redirect could undo the user's next navigation
     if (known || !answered) return;
     if (session || sealed) go(sealed ? "cluster" : "overview", {}, { replace: true });
-    else if (screen !== "login") location.replace("tokens");
+    else if (screen !== "login") go("login", {}, { replace: true });
   }, [screen, !answered, !session, sealed]);
   const name = sealed ? "unseal" : session && known ? screen : "";
   const previous = useRef();

@@ -51,7 +51,7 @@ async function save(form, name) {
   if (!name) throw refusal("name", "type a name");
   // The same request creates and overwrites. And a replacement must keep what somebody has changed since the form opened.
   const current = await readExact(at).catch((error) => created && error.status === 404 ? undefined : Promise.reject(error));
-  if (created && current) throw refusal("name", "this name is taken; choose another, or close this form and change what has it");
+  if (created && current) throw refusal("name", "this name is taken; choose another, or close this form and edit the existing one");
   const { settings, fields, fault, untouched } = combine({ ...form, stored: current && kind.settings(current) }, name);
   if (fault) throw fault;
   const body = created || kind.replaces ? { ...untouched, ...settings }

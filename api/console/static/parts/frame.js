@@ -4,7 +4,7 @@ import { html, useEffect, useErrorBoundary, useLayoutEffect, useState } from "./
 import { Icon, Logo } from "./icon.js";
 import { Keyboard, useCommands } from "./keyboard.js";
 import { useStored } from "./storage.js";
-import { Text } from "./text.js";
+import { Text, visible } from "./text.js";
 import { relative } from "./time.js";
 
 // The links are relative to /ui/, so that a proxy may put a prefix before it.
@@ -49,7 +49,7 @@ function Account({ onLogOut }) {
   return html`
     <${Avatar} name=${session.name} />
     <div>
-      <b class="wide-only"><${Text} value=${session.name} fold=${60} /></b>
+      <b class="wide-only" title=${visible(session.name)}><bdi>${visible(session.name)}</bdi></b>
       <p class="wide-only">Session ends ${relative(session.ends_at)}</p>
       ${onLogOut ? html`<${Button} kind="link" onClick=${onLogOut}>Log out<//>`
         : html`<a href="./#/overview">Your session</a>`}

@@ -10,6 +10,11 @@ const escapeOf = (c) => named[c] ?? `\\u{${c.codePointAt(0).toString(16)}}`;
 /** Escapes hidden characters, for places that take no markup, such as labels and copied summaries. */
 export const visible = (text) => isPlain(text) ? String(text) : String(text).replace(hidden, escapeOf);
 
+const longWord = /[^\s-]{21}/;
+
+/** Splits a long name, email address, or path at the places where a line may break. */
+const piecesOf = (text) => /^\S{17,200}$/.test(text) ? text.split(/(?=[@.][a-z])|(?<=\w[/_])/i) : [text];
+
 /**
  * Shows a value as isolated text, with hidden characters as marked escapes. Text longer than `fold`
  * characters is folded. With `lines`, line feeds and tabs stay as they are.
@@ -19,9 +24,13 @@ export function Text({ value, fold = 300, lines }) {
   const text = String(value ?? "");
   const long = text.length > fold;
   const shown = long && !unfolded ? text.slice(0, fold).replace(/[\ud800-\udbff]$/, "") : text;
-  const parts = isPlain(shown) ? shown : shown.split(hidden).map((part, i) =>
+  const escaped = (piece) => isPlain(piece) ? piece : piece.split(hidden).map((part, i) =>
     i % 2 && !(lines && "\n\t".includes(part)) ? html`<mark>${escapeOf(part)}</mark>` : part);
-  return html`<bdi class="text">${parts}</bdi>${long && html`${unfolded ? " " : "… "}
+
+  const pieces = lines ? [shown] : piecesOf(shown);
+  const parts = pieces.flatMap((piece, i) => i ? [html`<span class="may-break" />`, escaped(piece)] : [escaped(piece)]);
+  const keepWords = !lines && !pieces.some((piece) => longWord.test(piece));
+  return html`<bdi class=${keepWords ? "text whole-words" : "text"}>${parts}</bdi>${long && html`${unfolded ? " " : "… "}
     <button type="button" class="link small" onClick=${() => setUnfolded(!unfolded)}>
       ${unfolded ? "Show less" : `Show all ${count(text.length, "character")}`}
     </button>`}`;

@@ -22,10 +22,10 @@ async function withToken(text) {
   if (/^eyJ.*\./.test(token)) throw new Error("this is a JWT, which the JWT debugger reads; to log in, use a Signet token, which starts with “sgt.”");
   if (/(^|[\s:="'])([0-9a-f]{96}|A[\w+/]{63})(?![\w+/-])/i.test(token)) throw new Error("this is an unseal share, and it was not sent; to log in, use a token, which starts with “sgt.”");
   if (token.startsWith("sgs.")) throw new Error("this is a secret ID: choose “Role ID and secret ID”");
-  if (token.startsWith("sgw.")) throw new Error("this is a wrapping token: “signet unwrap” gives the token inside it");
-  if (!/^[ -~]+$/.test(token)) throw new Error("the token is empty or has characters that no token has: copy it again");
+  if (token.startsWith("sgw.")) throw new Error("this is a wrapping token: run “signet unwrap” to get the token inside it");
+  if (!/^[ -~]+$/.test(token)) throw new Error("the token is empty or contains invalid characters: copy it again");
   await logIn(token).catch((error) => {
-    throw error.code === "invalid_token" ? new Error("the token is incomplete, expired, revoked, bound to another address, or of another cluster") : error;
+    throw error.code === "invalid_token" ? new Error("the token is incomplete, expired, revoked, bound to another address, or from another cluster") : error;
   });
 }
 
@@ -50,13 +50,13 @@ function Provider({ method: { mount, description, needs_role }, onBegin }) {
     <form class="box pad stack" onSubmit=${begin.run}>
       ${needs_role && field}
       <p><${Button} type="submit" kind="primary" aria-disabled=${begin.busy}><span>Log in with <${Text} value=${description || mount} fold=${1024} /></span><//></p>
-      ${!needs_role && html`<details><summary class="small">Use another role than the default</summary>${field}</details>`}
+      ${!needs_role && html`<details><summary class="small">Use a different role</summary>${field}</details>`}
       <${Refusal} error=${begin.error} />
     </form>`;
 }
 
 const endings = {
-  out: html`<${Notice} tone="good">You are logged out, in all tabs. The token that you logged in with is still valid: <code>signet token revoke</code> ends it.<//>`,
+  out: html`<${Notice} tone="good">You are logged out, in all tabs. The token that you logged in with is still valid: <code>signet token revoke</code> revokes it.<//>`,
   "signed-off": html`<${Notice} tone="good">You are logged out, in all tabs, and your login's token is revoked. You are still signed in at your provider: on a shared computer, sign out there too.<//>`,
   expired: html`<${Notice} tone="warn">Your session has ended. Log in again to continue where you were.<//>`,
 };
@@ -95,6 +95,6 @@ export function Login({ ended, signOn }) {
         <${Problem} error=${submit.error} />
         <p><${Button} type="submit" kind="primary" aria-disabled=${submit.busy}>Log in<//></p>
       </form>
-      <p class="small muted">No token yet? An operator makes one with <code>signet token create</code>. <a href="tokens">Reading and checking a JWT</a> needs no login.</p>
+      <p class="small muted">No token yet? An operator can create one with <code>signet token create</code>. <a href="tokens">Reading and checking a JWT</a> needs no login.</p>
     </div>`;
 }

@@ -25,6 +25,9 @@ export const Facts = ({ rows }) => html`
     <dt><${Text} value=${name} /></dt>
     <dd>${typeof value === "string" ? html`<${Text} value=${value} />` : value}</dd>`)}</dl>`;
 
+/** Turns "auth/approle/web" into "web", and "auth/team/ci/web" into "team/ci/web". */
+export const roleLabel = (role) => role.replace(/^auth\/(approle\/(?!.*\/))?/, "");
+
 /** Reads a role that the API labels "web" or "team/ci/web". The caller may not be allowed to read the mount's type. */
 export function readRole(label, signal) {
   const parts = label.split("/"), read = (roles) =>

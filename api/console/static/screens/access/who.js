@@ -7,7 +7,7 @@ import { Table } from "../../parts/layout.js";
 import { Sentences } from "../../parts/pages.js";
 import { href } from "../../parts/route.js";
 import { Text, capital, count, number } from "../../parts/text.js";
-import { links } from "./shared.js";
+import { code, links, roleLabel } from "./shared.js";
 
 const at = "sys/policies/access", firstRows = 10;
 
@@ -17,34 +17,41 @@ const methods = {
 };
 const operationNames = { hmac: "HMAC", csr: "CSR", datakey: "Data key" };
 
-function rowsOf({ roles, clients, policies }) {
+function rowsOf({ roles, clients, policies, indirect = [] }) {
   const used = new Set(roles.flatMap((role) => role.policies ?? []));
+  const roleRow = (role) => ({
+    ...role, method: methods[role.type] ?? role.type, to: { part: "roles", name: roleLabel(`${role.mount}/${role.name}`) },
+  });
+  const policyRow = ({ name, operations, via }) => ({ operations, via, policies: [name], method: "Token" });
   return [
-    ...roles.map((role) => ({
-      ...role, method: methods[role.type] ?? role.type,
-      to: { part: "roles", name: `${role.mount}/${role.name}`.replace(/^auth\/(approle\/(?!.*\/))?/, "") },
-    })),
+    ...[...roles, ...indirect.filter(({ kind }) => kind === "role")].map(roleRow),
     ...clients.map((client) => ({ ...client, method: "OAuth client", to: { application: client.name } })),
-    ...policies.filter(({ name }) => name !== "root" && !used.has(name))
-      .map(({ name, operations }) => ({ operations, policies: [name], method: "Token" })),
+    ...policies.filter(({ name }) => name !== "root" && !used.has(name)).map(policyRow),
+    ...indirect.filter(({ kind }) => kind === "policy").map(policyRow),
   ];
 }
 
-const Row = ({ name, to, application, blocked, method, mount, operations, policies }) => html`
+const Row = ({ name, to, application, blocked, method, mount, operations, policies, via }) => html`
   <tr>
     <th scope="row">
-      ${to ? html`<a class="name" href=${href("access", to)}><${Text} value=${name} /></a>` : "No role"}
+      ${to ? html`<a class="name" href=${href("access", to)}><${Text} value=${name} /></a>` : via ? "Any holder" : "No role"}
       ${blocked && html` <${Tag} tone="bad">Blocked<//>`}
+      ${via && html` <${Tag} tone="warn">Indirect<//>`}
       ${application && application !== name && html`<small><${Text} value=${application} /></small>`}
     </th>
     <td class="muted nowrap" title=${mount}>${method}</td>
     <td><div class="labels">${operations.map((id) => html`<${Tag}>${operationNames[id] ?? capital(id)}<//>`)}</div></td>
-    <td data-label="Policy">${policies && links(policies, "policies")}</td>
+    <td data-label=${policies && "Policy"}>
+      ${policies && links(policies, "policies")}
+      ${via && html`<small>Can create a token at ${via.map((one, i) => [i > 0 && ", ", code(one)])}</small>`}
+    </td>
   </tr>`;
 
 function Holders({ access }) {
   const [all, setAll] = useState(false);
-  const rows = rowsOf(access), { tokens, incomplete, caveats = [] } = access;
+  const rows = rowsOf(access), { tokens, approval_rule: rule } = access;
+  const caveats = access.caveats?.filter((text) => !tokens.caveats?.includes(text)) ?? [];
+  const incomplete = caveats.length > 0;
   return html`
     ${rows.length ? html`
       <${Table} class="members-list" columns=${["Role or client", "Login method", "Permissions", "Policy"]}>
@@ -56,7 +63,14 @@ function Holders({ access }) {
       </p>`}
     <p class="foot">
       Live service tokens with access: ${number(tokens.total)}, including ${count(tokens.root, "root token")}.
+      ${tokens.indirect > 0 && ` ${count(tokens.indirect, "token")} can create a token with more access.`}
+      ${" "}Batch tokens aren't counted, and keep their policies until they expire.
     </p>
+    ${rule && html`
+      <p class="foot">
+        Signing also needs approval from ${rule.required} of these people: ${rule.approvers.map((name, i) =>
+          [i > 0 && ", ", html`<${Text} value=${name} />`])}.
+      </p>`}
     ${incomplete && html`
       <div class="small warn">
         <b>This result is incomplete.</b><${Sentences} list=${caveats.map((text) => capital(text) + ".")} />

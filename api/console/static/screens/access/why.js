@@ -142,7 +142,7 @@ export function WhyDenied({ params, session, drafts }) {
 
 // Neither a refusal nor its record says that sudo was needed. Without this list, such a request would seem allowed.
 const sudoAlways = new RegExp("^(auth/token/(accessors|revoke-orphan)|jwt/(compromise|status)/.+|" +
-  "sys/(audit(?!-log/|-tiles/).*|audit-log/(verify|receipt|acknowledge)|(leases/)?revoke-(prefix|force)/.+|quotas/.+|policies/access|rotate/root/result|wrapping/owners.*|storage/raft/((standing-)?join-token.*|restored.*|tombstones)))/?$");
+  "sys/(audit(?!-log/|-tiles/).*|audit-log/(verify|receipt|acknowledge)|(leases/)?revoke-(prefix|force)/.+|quotas/.+|policies/(access|holders)|rotate/root/result|wrapping/owners.*|storage/raft/((standing-)?join-token.*|restored.*|tombstones)))/?$");
 const sudoToWrite = new RegExp("^sys/(seal|rotate.*|migrate-seal|step-down|remount|auth/.+|deleted-mounts/.+|" +
   "storage/raft/(snapshot.*|autopilot/configuration|remove-peer|promote|demote))$");
 export const needsSudo = (at, capability) => sudoAlways.test(at) || !["read", "list"].includes(capability) &&

@@ -31,8 +31,11 @@ export const callers = {
         bound_claims: claims(form), claim_mappings, token_type: "batch",
       };
     },
-    who: ({ platform, project, refType, ref }) =>
-      phrase`Jobs in ${platforms[platform].project} ${shown(project)} that run for the ${refType} ${shown(ref)}`,
+    who: ({ platform, project, refType, ref }) => {
+      const kind = platform === "gitlab" ? `protected ${refType}` : refType;
+      const which = ref.includes("*") ? `any ${kind} matching` : `the ${kind}`;
+      return phrase`Jobs in ${platforms[platform].project} ${shown(project)} that run for ${which} ${shown(ref)}`;
+    },
     fault({ platform, project, ref }) {
       if (!/^\d+$/.test(project)) {
         return `enter the ${platforms[platform].project}'s numeric ID, because a name can pass to another owner`;
@@ -51,7 +54,6 @@ export const callers = {
   service: {
     label: "Service", about: "With an AppRole", type: "approle",
     role: ({ application }) => application ? { application } : {},
-    who: ({ application }) =>
-      application ? phrase`Instances of ${named(application)}` : "Services with this role's credentials",
+    who: ({ name }) => phrase`Services that log in with the new role ${shown(name)}`,
   },
 };

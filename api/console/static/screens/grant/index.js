@@ -1,6 +1,6 @@
 // Grant access: creates a policy and a role for a CI job, a Pod, or a service.
 import { Loaded, Problem, usePermitted } from "../../parts/actions.js";
-import { get, useAction, useLoad } from "../../parts/api.js";
+import { get, path, useAction, useLoad } from "../../parts/api.js";
 import { Code } from "../../parts/code.js";
 import { Button, Field, Notice } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
@@ -9,6 +9,7 @@ import { Phrase, joined, named, phrase } from "../../parts/phrase.js";
 import { href } from "../../parts/route.js";
 import { Text, isPlainPath, listOf } from "../../parts/text.js";
 import { WarningLines } from "../../parts/warnings.js";
+import { code, links } from "../access/shared.js";
 import { callers } from "./callers.js";
 import { Granted } from "./done.js";
 import { grantedOf, pickOf, targetID, targetName } from "./permissions.js";
@@ -24,6 +25,34 @@ function summaryOf(form, picks) {
     phrase`${i ? ", and to " : ""}${listOf(grantedOf(pick).map(({ words }) => words))} ${named(targetName(pick))}`);
   return deeds.length ? phrase`${callers[form.caller].who(form)} will be able to ${joined(deeds)}.`
     : "Choose a key or a profile.";
+}
+
+function Inherited({ application }) {
+  const at = path`identity/applications/${application}`;
+  const { data, busy } = usePermitted([at, "read"], (signal) => get(at, {}, signal));
+  const policies = data ? links(data.policies, "policies") : busy ? "loading" : "unknown, because they couldn't be read";
+  return html`
+    <p>
+      <b>The role also inherits the policies of the application ${code(application)}:</b> ${policies}.
+      ${" "}The application's existing roles and tokens don't get the new access.
+    </p>`;
+}
+
+function Summary({ form, picks }) {
+  const allowed = picks.flatMap((pick) => pick.allowed);
+  return html`
+    <div class="notice"><div class="stack">
+      <p><${Phrase} value=${summaryOf(form, picks)} /></p>
+      ${form.caller === "service" && form.application && html`<${Inherited} application=${form.application} />`}
+      ${allowed.length > 0 && html`
+        <p>
+          ${allowed.includes("sign") && "Signing includes requesting approvals and reading the key's requests. "}
+          Each token also has the ${links(["default"], "policies")} policy, and expires
+          ${" "}at most ${new Map(lifetimes).get(form.ttl)} after the login.
+        </p>`}
+      ${form.newMethod && html`
+        <p>Signet will also create the auth method ${code(form.mount)}, which trusts ${code(form.url)}.</p>`}
+    </div></div>`;
 }
 
 function Flow({ targets, partial, initial, methods }) {
@@ -55,9 +84,10 @@ function Flow({ targets, partial, initial, methods }) {
             <h2>Name and review</h2>
             <div class="fields">
               <${Field} label="Name of the policy and role" ...${field("name")} />
-              <${Field} label="Token lifetime" options=${lifetimes} ...${field("ttl")} />
+              <${Field} label="Token lifetime" options=${lifetimes} ...${field("ttl")}
+                hint=${picks.some((pick) => pick.info?.approval_rule) && "Allow enough time to wait for an approval."} />
             </div>
-            <p class="notice"><${Phrase} value=${summaryOf(form, picks)} /></p>
+            <${Summary} form=${form} picks=${picks} />
           </section>
           <footer>
             <${Problem} error=${submit.error} />

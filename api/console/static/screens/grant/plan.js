@@ -22,7 +22,7 @@ export function planOf(form, picks) {
     { type: "policy", label: name, at: kinds.policy.at("", name), body: { policy: policyOf(picks) } },
     {
       type: "role", label: mount === "approle" ? name : `${mount}/${name}`, at: path`auth/${segments}/role/${name}`,
-      body: { ...callers[form.caller].role(form), token_policies: [name], token_ttl: form.ttl },
+      body: { ...callers[form.caller].role(form), token_policies: [name], token_ttl: form.ttl, token_max_ttl: form.ttl },
     },
   ];
 }
@@ -50,7 +50,9 @@ export async function carryOut(plan, written) {
   }
   for (const { type, label, at, body } of plan) {
     if (type === "auth" && written.has(at)) continue;
-    const { warnings = [] } = await request("POST", at, { body, ownWarnings: true });
-    written.set(at, { type, label, warnings });
+    // Tokens and roles keep the name of a deleted policy, and would share the new access.
+    const query = { require_unused: type === "policy" && !written.has(at) };
+    const { warnings = [] } = await request("POST", at, { query, body, ownWarnings: true });
+    written.set(at, { type, label, warnings: [...new Set([...written.get(at)?.warnings ?? [], ...warnings])] });
   }
 }

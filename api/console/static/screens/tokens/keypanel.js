@@ -15,7 +15,7 @@ const issuerName = (iss) => /\/issuers\/(\w[\w.-]*)$/.exec(issuerURL(iss))?.[1];
 
 function IssuerKeys({ iss }) {
   const base = issuerURL(iss), signet = issuerName(iss);
-  if (!base) return html`<p>No URL of an issuer is known. Enter it as the expected issuer, or ask the server.</p>`;
+  if (!base) return html`<p>The issuer's URL is unknown. Enter it as the expected issuer, or ask the server.</p>`;
   const url = base + (signet ? "/jwks.json" : "/.well-known/openid-configuration");
   const command = signet ? `curl -fsS ${url}` : `curl -fsS --proto -all,https,http --url "$(curl -fsS ${url} | jq -r .jwks_uri)"`;
   return html`
