@@ -101,7 +101,7 @@ func (w *Witness) setKey(key string) error {
 	case err != nil && strings.Count(key, "+") >= 2:
 		return settingErrorf("key", "%w: the key is incomplete, damaged, or not an Ed25519 key; use %s", err, want)
 	case err != nil:
-		return settingErrorf("key", "want %s", want)
+		return settingErrorf("key", "must be %s", want)
 	case strings.Contains(key, "#"):
 		return settingErrorf("key", "the key's name contains #, which isn't allowed in a trust file")
 	}
