@@ -147,6 +147,7 @@ var table = []Op{
 	{Name: "sys/policy/delete", Kind: Change, Words: "delete policy {name}"},
 	{Name: "sys/policy/check", Kind: Read, Words: "check a request against the policies"},
 	{Name: "sys/policies/access", Kind: Read, Words: "list who can use a key or an issuer"},
+	{Name: "sys/policies/holders", Kind: Read, Words: "list who has a policy"},
 	{Name: "sys/capabilities", Kind: Read, Words: "look up a token's rights"},
 	{Name: "sys/capabilities-accessor", Kind: Read, Words: "look up a token's rights"},
 	{Name: "sys/capabilities-self", Kind: Read, Words: "look up its own rights"},

@@ -61,7 +61,7 @@ func TestOpenSearch(t *testing.T) {
 	for range 20 {
 		skips.Must("transit/sign/release", object{"input": "aGk="})
 	}
-	t.Logf("data stream without mappings, skip: %s", o.awaitLogged(skips, `field \[signet.key\].*so the sink waits`))
+	t.Logf("data stream without mappings, skip: %s", o.awaitLogged(skips, `field \[signet.key\].*stopped skipping`))
 
 	install := exec.Command("sh", "-c", o.example("console", "--user admin", "--silent --noproxy '*'"))
 	install.Dir = "../../../docs"

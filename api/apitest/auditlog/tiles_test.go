@@ -51,9 +51,9 @@ func TestMonitorReadsTilesFromAnyNode(t *testing.T) {
 		}
 	}
 	for path, want := range map[string]string{
-		"tile/0/001": "does not reach", "tile/0/x001/x002/003.p/4": "does not reach", "tile/1/000.p/2": "does not reach", "tile/64/000": "does not reach",
-		"tile/0/0": "no path of a tile", "tile/0/x000/000": "no path of a tile", "tile/0/000.p/256": "no path of a tile", "tile/data/000": "no path of a tile",
-		"tile/entries/000": "entry bundles are not served",
+		"tile/0/001": "covered by a checkpoint", "tile/0/x001/x002/003.p/4": "covered by a checkpoint", "tile/1/000.p/2": "covered by a checkpoint", "tile/64/000": "covered by a checkpoint",
+		"tile/0/0": "tile path is invalid", "tile/0/x000/000": "tile path is invalid", "tile/0/000.p/256": "tile path is invalid", "tile/data/000": "tile path is invalid",
+		"tile/entries/000": "serve entry bundles",
 	} {
 		if r := get(path); r.Status != 404 || !strings.Contains(string(r.Body), want) || r.Header.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %d %s, want %q", path, r.Status, r.Body, want)

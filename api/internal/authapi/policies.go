@@ -25,7 +25,7 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/read", Vault: true,
 			Summary: "Read a policy.", Handler: rest.Handle(readPolicy)},
 		{Methods: "POST PUT", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/write", Vault: true,
-			Summary: "Write a policy.", Handler: rest.Handle(writePolicy)},
+			Summary: "Write a policy.", Handler: rest.HandleQuery(writeOrCreatePolicy)},
 		{Methods: "DELETE", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/delete", Vault: true,
 			Summary: "Delete a policy.", Handler: rest.Remove(k.Auth.DeletePolicy)},
 		{Methods: "LIST GET", Path: "sys/policy", Operation: "sys/policy/list", Vault: true,
@@ -42,6 +42,9 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "POST PUT", Path: "sys/policies/access", Operation: "sys/policies/access", Timeout: rest.Quick,
 			Summary: "List [who can use](access-reference.md#who-can-use-a-key) a key, an issuer, or a profile. Needs sudo.",
 			Handler: rest.Write(k.WhoCan.Lookup)},
+		{Methods: "GET", Path: "sys/policies/holders", Operation: "sys/policies/holders", Timeout: rest.Quick,
+			Summary: "List the roles and applications that have each policy, and count its tokens. Needs sudo.",
+			Handler: rest.HandleQuery(policyHolders)},
 	}
 }
 
@@ -67,9 +70,14 @@ func readPolicy(rq *rest.Request, _ *rest.Nothing) (*wire.PolicyData, error) {
 	return &wire.PolicyData{Name: name, Policy: text}, err
 }
 
-func writePolicy(rq *rest.Request, in *wire.PolicyRequest) (rest.Nothing, error) {
+func writePolicy(rq *rest.Request, in *wire.PolicyRequest, requireUnused bool) (rest.Nothing, error) {
+	write := rq.Server.KMS.Auth.WritePolicy
+	if requireUnused {
+		write = rq.Server.KMS.Auth.CreatePolicy
+	}
+
 	text := policyText(in.Policy.Value)
-	err := rq.Server.KMS.Auth.WritePolicy(rq.Context(), rq.Call, rq.Vars["policy"], text)
+	err := write(rq.Context(), rq.Call, rq.Vars["policy"], text)
 	if err == nil {
 		rq.Call.WarnMinor(auth.RuleWarnings(text, rq.FlawOfRule)...)
 		if escapedRule.MatchString(text) {
@@ -99,7 +107,7 @@ func writePolicyLegacy(rq *rest.Request, in *wire.OlderPolicyRequest) (rest.Noth
 		err := errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and their values differ: send only one")
 		return rest.Nothing{}, err
 	}
-	return writePolicy(rq, &wire.PolicyRequest{Policy: in.Policy})
+	return writePolicy(rq, &wire.PolicyRequest{Policy: in.Policy}, false)
 }
 
 // checkPolicy returns a PolicyCheckData, or a PolicyTextData if the request has only a policy text.

@@ -80,6 +80,8 @@ func capability(err *client.Error) string {
 		if err.Method != http.MethodGet {
 			return "update and sudo"
 		}
+	case "sys/policies/holders":
+		return "read and sudo"
 	case "auth/token/accessors":
 		return "list and sudo"
 	}

@@ -19,7 +19,7 @@ const maxPolicy = 1 << 20
 func newPolicyCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("policy", "write, read, list, delete, and check policies",
 		newPolicyWriteCommand(c), newPolicyReadCommand(c), newPolicyListCommand(c), newPolicyDeleteCommand(c), newPolicyCheckCommand(c),
-		newPolicyWhoCanCommand(c))
+		newPolicyWhoCanCommand(c), newPolicyHoldersCommand(c))
 }
 
 func newPolicyWriteCommand(c *cli.Env) *cobra.Command {
