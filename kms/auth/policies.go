@@ -26,9 +26,21 @@ const legacyPolicyPath = "sys/policy"
 // WritePolicy stores a named policy. The caller needs the update capability. Errors: errs.BadPolicy
 // with the position of the mistake, errs.PolicyProtected for root.
 func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text string) error {
+	return s.writePolicy(ctx, c, name, text, false)
+}
+
+// CreatePolicy is like WritePolicy, but returns errs.BadRequest if the policy exists, or if a token, a role, or an
+// application names it.
+func (s *Service) CreatePolicy(ctx context.Context, c *node.Call, name, text string) error {
+	return s.writePolicy(ctx, c, name, text, true)
+}
+
+func (s *Service) writePolicy(ctx context.Context, c *node.Call, name, text string, requireUnused bool) error {
 	if err := s.requireCanonicalName(c, name); err != nil {
 		return err
 	}
+
+	var warnings []string
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		if err := policy.ValidName(name); err != nil {
 			return nil, errs.InField("name", err)
@@ -52,9 +64,15 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 				return nil, err
 			}
 		}
+		if warnings, err = checkPolicyHolders(c, name, requireUnused); err != nil {
+			return nil, err
+		}
 		notePolicy(a, c.View.Policy(name), &authstate.Policy{Name: name, Text: text})
 		return &authstate.PutPolicy{Policy: authstate.Policy{Name: name, Text: text}}, nil
 	})
+	if err == nil {
+		c.WarnMinor(warnings...)
+	}
 	return err
 }
 
@@ -68,10 +86,12 @@ const asWrittenLevel = 2
 func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string, error) {
 	plain := p.String()
 	if len(plain) > policy.MaxText {
-		return "", errs.Errorf(errs.ClusterLevel, "in the form that nodes of the previous release read, this policy is longer than %d bytes; write it at such a node, split it, or upgrade every node first", policy.MaxText)
+		return "", errs.Errorf(errs.ClusterLevel, "the policy is longer than %d bytes after conversion for the cluster's older nodes; "+
+			"split it, send it to an older node, or upgrade every node first", policy.MaxText)
 	}
 	if plain != written {
-		c.WarnMinor("the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
+		c.WarnMinor("the policy was stored without comments and formatting, " +
+			"because the cluster has older nodes; to keep them, write the policy again after every node is upgraded")
 	}
 	return plain, nil
 }
