@@ -36,7 +36,7 @@ func createGeneration(p Params, generation uint32) (*Record, []Share, *Opened, e
 		return nil, nil, nil, fmt.Errorf("%w: %w", ErrParams, err)
 	}
 	if !validClusterID(p.ClusterID) {
-		return nil, nil, nil, fmt.Errorf("%w: a cluster id is 1 to %d letters, digits, dots, hyphens or underscores", ErrParams, maxClusterID)
+		return nil, nil, nil, fmt.Errorf("%w: a cluster ID must be 1 to %d letters, digits, dots, hyphens, or underscores", ErrParams, maxClusterID)
 	}
 	ts, err := barrier.NewKeyStore(p.Now)
 	if err != nil {
@@ -116,7 +116,7 @@ func readBack(r *Record, shares []Share, ts *barrier.KeyStore) (*Opened, error) 
 				return nil, err
 			}
 			if info.Index != s.Index() {
-				return nil, fmt.Errorf("share %d reads back as share %d", s.Index(), info.Index)
+				return nil, fmt.Errorf("new share %d was decoded as share %d", s.Index(), info.Index)
 			}
 		}
 	}

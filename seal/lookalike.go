@@ -19,11 +19,11 @@ var lookalikes = []struct {
 	{regexp.MustCompile(`^(?:01[0-9a-fA-F]{94}|A[Q-Za-f][A-Za-z0-9+/]{62})$`), AShare},
 	{regexp.MustCompile(`^sg[tb]\.[\w-]+$`), "an auth token"},
 	{regexp.MustCompile(`^sgw\.[\w-]+$`), "a wrapping token"},
-	{regexp.MustCompile(`^sgs\.[\w-]+$`), "a secret id"},
+	{regexp.MustCompile(`^sgs\.[\w-]+$`), "a secret ID"},
 	{regexp.MustCompile(`^sgo\.[\w-]+$`), "an opaque access token"},
 	{regexp.MustCompile(`^sgj1\.[\w.-]+$`), "a join token"},
-	{regexp.MustCompile(`^hv[sbr]\.[\w-]+$`), "a token of Vault"},
-	{regexp.MustCompile(`^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$`), "a nonce or another id"},
+	{regexp.MustCompile(`^hv[sbr]\.[\w-]+$`), "a Vault token"},
+	{regexp.MustCompile(`^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$`), "a nonce or another ID"},
 }
 
 // Identify names what text appears to be, such as "a share" or "an auth token", for the message

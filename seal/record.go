@@ -54,7 +54,7 @@ func (r *Record) Marshal() ([]byte, error) {
 // fields, white space and trailing bytes. Errors wrap ErrRecord.
 func ParseRecord(b []byte) (*Record, error) {
 	if len(b) > maxRecord {
-		return nil, fmt.Errorf("%w: %d bytes are too many", ErrRecord, len(b))
+		return nil, fmt.Errorf("%w: it is too large (%d bytes)", ErrRecord, len(b))
 	}
 	r := new(Record)
 	if err := json.Unmarshal(b, r); err != nil {
@@ -108,13 +108,13 @@ func (r *Record) validate() error {
 	}
 	switch {
 	case r.Format < recordFormat || r.Format > recordFormat3:
-		return bad("format %d is not known here, this release reads %d to %d", r.Format, recordFormat, recordFormat3)
+		return bad("format %d is not supported; this release reads formats %d to %d", r.Format, recordFormat, recordFormat3)
 	case !validClusterID(r.ClusterID):
-		return bad("its cluster id is not 1 to %d letters, digits, dots, hyphens or underscores", maxClusterID)
+		return bad("its cluster ID is not 1 to %d letters, digits, dots, hyphens, or underscores", maxClusterID)
 	case r.Generation < firstGeneration:
-		return bad("generation %d, the first is %d", r.Generation, firstGeneration)
+		return bad("its generation is %d, but must be at least %d", r.Generation, firstGeneration)
 	case len(r.Commitments) != r.Shares:
-		return bad("%d commitments for %d shares", len(r.Commitments), r.Shares)
+		return bad("it has %d commitments for %d shares, but needs one for each share", len(r.Commitments), r.Shares)
 	case r.Rekey != nil && (r.Generation == firstGeneration || r.Rekey.After == 0 || r.Rekey.KeyVersion < 2 || len(r.Rekey.Former) == 0):
 		return bad("its rekey is incomplete")
 	case len(r.Wrapped) == 0:
@@ -154,13 +154,13 @@ func (r *Record) SameSeal(o *Record) error {
 // Errors: ErrNotSuccessor, ErrRecord.
 func (r *Record) SameShares(o *Record) error {
 	if r == nil || o == nil {
-		return fmt.Errorf("%w: there is none", ErrRecord)
+		return fmt.Errorf("%w: the record is missing", ErrRecord)
 	}
 	if err := r.validate(); err != nil {
 		return err
 	}
 	return firstDifference([]field{
-		{"cluster id", r.ClusterID == o.ClusterID},
+		{"cluster ID", r.ClusterID == o.ClusterID},
 		{"generation", r.Generation == o.Generation},
 		{"number of shares", r.Shares == o.Shares},
 		{"threshold", r.Threshold == o.Threshold},

@@ -70,14 +70,14 @@ func (o *Opened) NextRoot(d *Draft, after uint64, now int64) (*Record, error) {
 
 // follows checks that r is of the generation that comes after prev.
 func (r *Record) follows(prev *Record) error {
-	return firstDifference([]field{{"cluster id", r.ClusterID == prev.ClusterID}, {"generation", r.Generation == prev.Generation+1}})
+	return firstDifference([]field{{"cluster ID", r.ClusterID == prev.ClusterID}, {"generation", r.Generation == prev.Generation+1}})
 }
 
 // CheckRekey checks, without any key, that r can be the result of a rekey of prev.
 // Error: ErrNotSuccessor.
 func (r *Record) CheckRekey(prev *Record) error {
 	if r.Rekey == nil || prev == nil {
-		return fmt.Errorf("%w: it describes no rekey", ErrNotSuccessor)
+		return fmt.Errorf("%w: it has no rekey information", ErrNotSuccessor)
 	}
 	return r.follows(prev)
 }

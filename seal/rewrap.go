@@ -43,10 +43,10 @@ func wrapOne(ctx context.Context, w Wrapper, secret, binding []byte) (Wrapping, 
 	}
 	out.Type, out.Name = w.Type(), w.Name()
 	if len(out.Blob) == 0 || len(out.Blob) > maxBlob {
-		return Wrapping{}, fmt.Errorf("%w: the %s seal %s gave %d bytes, want 1 to %d", ErrWrapping, out.Type, out.Name, len(out.Blob), maxBlob)
+		return Wrapping{}, fmt.Errorf("%w: the %s seal %s returned %d bytes, expected 1 to %d", ErrWrapping, out.Type, out.Name, len(out.Blob), maxBlob)
 	}
 	if inClear(out.Blob, secret) {
-		return Wrapping{}, fmt.Errorf("%w: the %s seal %s gave the root key back in clear instead of wrapping it", ErrWrapping, out.Type, out.Name)
+		return Wrapping{}, fmt.Errorf("%w: the %s seal %s returned the root key in plaintext instead of encrypting it", ErrWrapping, out.Type, out.Name)
 	}
 	back, err := w.Unwrap(ctx, out, binding)
 	if err != nil {
@@ -164,7 +164,7 @@ func (o *Opened) AdoptSeal(r *Record) error {
 		return err
 	}
 	if r.Revision != s.record.Revision+1 {
-		return fmt.Errorf("%w: its revision is %d, want %d", ErrNotSuccessor, r.Revision, s.record.Revision+1)
+		return fmt.Errorf("%w: its revision is %d, expected %d", ErrNotSuccessor, r.Revision, s.record.Revision+1)
 	}
 	have, err := s.record.unwrap(s.root)
 	if err != nil {

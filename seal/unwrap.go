@@ -77,7 +77,7 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w (its cluster tag is %x, this cluster's is %x)", ErrUnwrapForeign, raw[offTag:offGeneration], want)
 	}
 	if g := binary.BigEndian.Uint32(raw[offGeneration:]); g != r.Generation {
-		return nil, fmt.Errorf("%w (it is of generation %d, want %d)", ErrUnwrapGeneration, g, r.Generation)
+		return nil, fmt.Errorf("%w (it is from generation %d, expected %d)", ErrUnwrapGeneration, g, r.Generation)
 	}
 	return bytes.Clone(raw[offValue:offSum]), nil
 }

@@ -51,7 +51,7 @@ func (r *Record) checkShare(raw *shareBytes) error {
 	plausible := index >= 1 && index <= r.Shares
 	if subtle.ConstantTimeCompare(checksum(raw), raw[offSum:]) != 1 {
 		if plausible {
-			return fmt.Errorf("%w (it is labelled as share %d)", ErrShareDamaged, index)
+			return fmt.Errorf("%w (it is labeled as share %d)", ErrShareDamaged, index)
 		}
 		return ErrShareDamaged
 	}
@@ -64,17 +64,17 @@ func (r *Record) checkShare(raw *shareBytes) error {
 	if g := binary.BigEndian.Uint32(raw[offGeneration:]); g != r.Generation {
 		err, advice := ErrShareGeneration, "a rekey has replaced it"
 		if g > r.Generation {
-			err, advice = ErrShareNewer, "if its rekey finished, the data here is older than it, and a restarted node catches up once a majority of nodes runs, sealed or not; "+
-				"if that rekey was interrupted before verification or cancelled, the old shares are still the valid ones"
+			err, advice = ErrShareNewer, "if its rekey finished, this node's data is older than the share; a restarted node catches up once a quorum of nodes is running, sealed or not; "+
+				"if that rekey was interrupted before verification or canceled, the old shares are still the valid ones"
 		}
-		return fmt.Errorf("%w (share %d is of generation %d, want %d): %s", err, index, g, r.Generation, advice)
+		return fmt.Errorf("%w (share %d is from generation %d, expected %d): %s", err, index, g, r.Generation, advice)
 	}
 	if !plausible {
-		return fmt.Errorf("%w (share %d, there are %d)", ErrShareIndex, index, r.Shares)
+		return fmt.Errorf("%w (it is share %d, but there are only %d)", ErrShareIndex, index, r.Shares)
 	}
 	got := commitment(r.ClusterID, r.Generation, index, raw[offValue:offSum])
 	if subtle.ConstantTimeCompare(got, r.Commitments[index-1]) != 1 {
-		return fmt.Errorf("%w (it is labelled as share %d)", ErrShareWrong, index)
+		return fmt.Errorf("%w (it is labeled as share %d)", ErrShareWrong, index)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ type Wrapper interface {
 // hyphens, underscores and slashes.
 func CheckName(s string) error {
 	if s == "" || len(s) > maxName || !plain(s, "._-/") {
-		return fmt.Errorf("%w: the name of a seal is 1 to %d letters, digits, dots, hyphens, underscores and slashes", ErrParams, maxName)
+		return fmt.Errorf("%w: the name of a seal must be 1 to %d letters, digits, dots, hyphens, underscores, and slashes", ErrParams, maxName)
 	}
 	return nil
 }
@@ -90,20 +90,20 @@ func (r *Record) validateWrappings() error {
 	case r.Type != wantType:
 		return bad("its seal type is not %q", TypeShamir)
 	case r.Wrappings != nil && len(r.Wrappings) == 0, len(r.Wrappings) > maxWrappings:
-		return bad("%d wrappings, at most %d", len(r.Wrappings), maxWrappings)
+		return bad("it has %d wrapped root keys, but at most %d are allowed", len(r.Wrappings), maxWrappings)
 	}
 	for i, w := range r.Wrappings {
 		switch {
 		case w.Type == "" || w.Type == TypeShamir || len(w.Type) > maxType || strings.ToLower(w.Type) != w.Type || !plain(w.Type, "-"):
-			return bad("wrapping %d has no usable type", i+1)
+			return bad("wrapped root key %d has an invalid seal type", i+1)
 		case CheckName(w.Name) != nil:
-			return bad("wrapping %d has no usable name", i+1)
+			return bad("wrapped root key %d has an invalid seal name", i+1)
 		case len(w.Blob) == 0 || len(w.Blob) > maxBlob:
-			return bad("wrapping %d has %d bytes, want 1 to %d", i+1, len(w.Blob), maxBlob)
+			return bad("wrapped root key %d has %d bytes, expected 1 to %d", i+1, len(w.Blob), maxBlob)
 		}
 		for _, o := range r.Wrappings[:i] {
 			if o.Type == w.Type && o.Name == w.Name {
-				return bad("two wrappings of %s %s", w.Type, w.Name)
+				return bad("it has two wrapped root keys for the %s seal %s", w.Type, w.Name)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func (k key) explain(err error) error {
 	exit := exitStatus(err)
 	return fail(exit, "key %s: %s\n%w", k.id, map[int]string{
 		exitRejected:    "the KMS rejects the input: it was wrapped with another key, or this kind of key does not encrypt",
-		exitNoKey:       "it does not exist, is disabled or is being deleted",
+		exitNoKey:       "the key does not exist, is disabled, or is being deleted",
 		exitUnavailable: "the KMS is unreachable or overloaded",
 		exitDenied:      "access is denied: check the credentials, and that they may encrypt and decrypt with this key",
 		1:               "the call failed; check the credentials and the region, and run this command by hand to see all of the error",

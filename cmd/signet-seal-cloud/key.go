@@ -48,15 +48,15 @@ func parseKey(text string) (key, error) {
 	case u.Scheme == gcpkms.Scheme:
 		// Google encrypts with the name of a version, but does not decrypt with it.
 		if !regexp.MustCompile(`^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$`).MatchString(id) {
-			return key{}, fail(exitUsage, "want the whole resource name of the Google key, without its version; see --help")
+			return key{}, fail(exitUsage, "specify the full resource name of the Google key, without its version; see --help")
 		}
 	case u.Scheme == azurekeyvault.Scheme:
 		// Without a version Azure takes the newest, which cannot decrypt what an older one encrypted.
 		if !regexp.MustCompile(`^[^/.]+\.vault\.[^/]+/keys/[^/]+/[0-9a-fA-F]{32}$`).MatchString(id) {
-			return key{}, fail(exitUsage, "want the URL of an Azure key with its version; without it, rotation would stop the unseal; see --help")
+			return key{}, fail(exitUsage, "specify the URL of an Azure key with its version, because unsealing would otherwise fail after a key rotation; see --help")
 		}
 	default:
-		return key{}, fail(exitUsage, "want one key of AWS, Google or Azure; see --help")
+		return key{}, fail(exitUsage, "the key must be an AWS KMS, Google Cloud KMS, or Azure Key Vault key; see --help")
 	}
 	u.RawQuery = query.Encode()
 	return key{u.String(), id}, nil

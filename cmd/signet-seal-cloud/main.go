@@ -70,7 +70,7 @@ func run(args []string, stdin io.Reader, stdout io.Writer) error {
 		return err
 	}
 	if len(args) != 2 || args[0] != "wrap" && args[0] != "unwrap" {
-		return fail(exitUsage, "want wrap or unwrap, and then the key; see --help")
+		return fail(exitUsage, "expected wrap or unwrap, followed by the key; see --help")
 	}
 	k, err := parseKey(args[1])
 	if err != nil {

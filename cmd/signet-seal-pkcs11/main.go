@@ -73,7 +73,7 @@ func run(args []string, stdin io.Reader, stdout io.Writer) error {
 	module, token, key, pinFile := flags.String("module", "", ""), flags.String("token", "", ""), flags.String("key", "", ""), flags.String("pin-file", "", "")
 	if len(args) == 0 || args[0] != "wrap" && args[0] != "unwrap" || flags.Parse(args[1:]) != nil || flags.NArg() > 0 ||
 		*module == "" || *token == "" || *key == "" || *pinFile == "" {
-		return fail(exitUsage, "want wrap or unwrap, and then --module, --token, --key and --pin-file; see --help")
+		return fail(exitUsage, "expected wrap or unwrap, followed by --module, --token, --key, and --pin-file; see --help")
 	}
 	if !filepath.IsAbs(*module) {
 		return fail(exitUsage, "--module needs an absolute path")
@@ -122,7 +122,7 @@ func readPIN(path string) (string, error) {
 	}
 	pin := bytes.TrimRight(bytes.TrimPrefix(text, []byte("\ufeff")), "\r\n")
 	if len(pin) == 0 || len(text) > maxPIN || bytes.ContainsFunc(pin, unicode.IsControl) {
-		return "", fail(exitUsage, "the PIN file must hold the PIN alone, as one line of plain text")
+		return "", fail(exitUsage, "the PIN file must contain only the PIN, as one line of plain text")
 	}
 	return string(pin), nil
 }

@@ -22,11 +22,11 @@ func withKey(library, token, key, pin string, use func(session) error) error {
 		if _, err := os.Stat(library); err != nil {
 			return fail(exitUsage, "cannot load the library: %w", errors.Unwrap(err))
 		}
-		return fail(exitUsage, "cannot load the library: it is no Cryptoki module for this machine, or ldd will show that it lacks another library")
+		return fail(exitUsage, "cannot load the library: check that it is a Cryptoki module for this machine, and run ldd on it to find missing dependencies")
 	}
 	defer module.Destroy()
 	if err := module.Initialize(); err != nil {
-		return fail(exitUnavailable, "the library does not start; check its own configuration\n%w", err)
+		return fail(exitUnavailable, "the library failed to initialize; check its own configuration\n%w", err)
 	}
 	defer module.Finalize() // also ends the session and the login
 	slot, err := findToken(module, token)
@@ -35,7 +35,7 @@ func withKey(library, token, key, pin string, use func(session) error) error {
 	}
 	s := session{module: module}
 	if s.handle, err = module.OpenSession(slot, pkcs11.CKF_SERIAL_SESSION); err != nil {
-		return fail(exitUnavailable, "the token opens no session\n%w", err)
+		return fail(exitUnavailable, "can't open a session with the token\n%w", err)
 	}
 	if err := module.Login(s.handle, pkcs11.CKU_USER, pin); err != nil && !errors.Is(err, pkcs11.Error(pkcs11.CKR_USER_ALREADY_LOGGED_IN)) {
 		return explain(err)
@@ -50,7 +50,7 @@ func withKey(library, token, key, pin string, use func(session) error) error {
 func findToken(module *pkcs11.Ctx, label string) (slot uint, err error) {
 	slots, err := module.GetSlotList(true)
 	if err != nil {
-		return 0, fail(exitUnavailable, "the library lists no tokens\n%w", err)
+		return 0, fail(exitUnavailable, "can't list the library's tokens\n%w", err)
 	}
 	var found []pkcs11.TokenInfo
 	for _, s := range slots {
@@ -138,7 +138,7 @@ func explain(err error) error {
 	case pkcs11.CKR_ENCRYPTED_DATA_INVALID, pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE:
 		return fail(exitRejected, "the input was wrapped with another key\n%w", err)
 	case pkcs11.CKR_DEVICE_ERROR, pkcs11.CKR_DEVICE_REMOVED, pkcs11.CKR_TOKEN_NOT_PRESENT:
-		return fail(exitUnavailable, "the token does not answer\n%w", err)
+		return fail(exitUnavailable, "the token is not responding\n%w", err)
 	}
 	return fmt.Errorf("the token reports an error; run this command by hand to see all of it\n%w", err)
 }

@@ -71,7 +71,7 @@ func unwrap(key gcmKey, wrapping []byte) ([]byte, error) {
 		size = longNonceSize
 	}
 	if len(wrapping) <= size+tagSize {
-		return nil, fail(exitRejected, "the input is too short")
+		return nil, fail(exitRejected, "the input is too short to be a wrapped root key")
 	}
 	plaintext, err := key.decrypt(wrapping[:size], wrapping[size:])
 	if err != nil {

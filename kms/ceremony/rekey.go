@@ -189,7 +189,7 @@ func (p *rekeyPlan) deal(current *seal.Record) (draft *seal.Draft, inHex, inBase
 func (s *Service) RekeyResult(ctx context.Context, c *node.Call) (out *wire.RekeyResult, err error) {
 	err = s.node.Read(c, node.Operation{Name: s.rekey.operation("result"), Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
 		if out = s.rootKey.Report(ctx, 0); out == nil {
-			return errs.Errorf(errs.NotFound, "this cluster still has the shares from its initialization")
+			return errs.Errorf(errs.NotFound, "there is no rekey result, because this cluster still has the shares from its initialization")
 		}
 		return nil
 	})

@@ -144,7 +144,7 @@ func (s *Service) createRootToken(ctx context.Context, c *node.Call, share int) 
 	}
 	if s.node.Machine.SharesRecord().SameShares(shares.record) != nil {
 		s.node.Withhold(c, errs.ShareGeneration)
-		return wire.Secret{}, errs.Errorf(errs.ShareGeneration, "a rekey has just replaced these shares, so nobody gets the token: start again with the new shares")
+		return wire.Secret{}, errs.Errorf(errs.ShareGeneration, "no root token was returned, because a rekey has just replaced these shares: start again with the new shares")
 	}
 	return encoded, s.node.ConfirmSecret(c, "root token")
 }

@@ -78,7 +78,7 @@ func (s *Service) limitAnonymous(c *node.Call) error {
 	if c.Token != nil || s.anonymous.Allow() {
 		return nil
 	}
-	return &errs.Limited{After: time.Second, Text: "too many ceremonies were started without a token: wait a second"}
+	return &errs.Limited{After: time.Second, Text: "too many rekeys or root token generations were started without a token: wait a second, and try again"}
 }
 
 // describeCaller names a caller for the other participants.

@@ -74,7 +74,7 @@ func (s *slot[P]) endByItself(how string) {
 
 func (s *slot[P]) end(how string) {
 	s.previous = fmt.Sprintf("%s %s: %s (%s)", s.name, s.shares.nonce, how, clock.Now().UTC().Format(time.RFC3339))
-	s.node.Log.Info("a ceremony is over", "kind", s.name, "nonce", s.shares.nonce, "how", how)
+	s.node.Log.Info("ceremony ended", "kind", s.name, "nonce", s.shares.nonce, "how", how)
 	s.plan.wipe()
 	s.shares = nil
 }
@@ -101,7 +101,7 @@ func (s *slot[P]) start(c *node.Call, prepare func(*gate.Admission, *seal.Record
 	}
 	s.shares, s.plan, s.period, s.touched = shares, p, period, clock.Now()
 	s.startedBy, s.hasToken = describeCaller(c), c.Token != nil
-	s.node.Log.Info("a ceremony has started", "kind", s.name, "nonce", shares.nonce, "by", s.startedBy)
+	s.node.Log.Info("ceremony started", "kind", s.name, "nonce", shares.nonce, "by", s.startedBy)
 	return nil
 }
 
@@ -111,13 +111,13 @@ func (s *slot[P]) checkNonce(t *tally, nonce string) error {
 	var why string
 	switch {
 	case s.shares == nil:
-		why = fmt.Sprintf("no %s is in progress at node %s: a ceremony stays at the node where it started, and ends if that node restarts", s.name, id)
+		why = fmt.Sprintf("no %s is in progress at node %s: use the node where it started, or start over if that node has restarted", s.name, id)
 	case strings.TrimSpace(nonce) == "":
-		why = fmt.Sprintf("'nonce' is missing: send that of the %s in progress at node %s, which its status shows", s.name, id)
+		why = fmt.Sprintf("'nonce' is missing: send the nonce from the status of the %s in progress at node %s", s.name, id)
 	case seal.Identify(nonce) == seal.AShare:
-		why = "'nonce' holds a share: the share goes into 'key', and the nonce is in the ceremony's status"
+		why = "'nonce' contains a share: send the share in 'key', and get the nonce from the ceremony's status"
 	case !t.matches(nonce):
-		why = fmt.Sprintf("the nonce is not that of the %s in progress at node %s: ask the person who started it", s.name, id)
+		why = fmt.Sprintf("the nonce doesn't match the %s in progress at node %s: get the nonce from the person who started it", s.name, id)
 	default:
 		return nil
 	}
@@ -187,7 +187,7 @@ func (s *slot[P]) mayCancel(c *node.Call, a *gate.Admission, t *tally, req wire.
 		return nil
 	}
 	if req.Key.Reveal() == "" {
-		return errs.Errorf(errs.PermissionDenied, "permission denied: cancelling this %s needs a token with sudo, or one of the current shares", s.name)
+		return errs.Errorf(errs.PermissionDenied, "permission denied: canceling this %s needs a token with sudo, or one of the current shares", s.name)
 	}
 	info, err := s.shares.record.Check(savedtext.Secret(req.Key.Reveal()))
 	a.Note("share", fmt.Sprint(info.Index))

@@ -31,7 +31,7 @@ func newTally(record *seal.Record, required int) *tally {
 func (t *tally) check(key wire.Secret) (int, error) {
 	text := savedtext.Secret(key.Reveal())
 	if text == "" {
-		return 0, errs.Errorf(errs.BadRequest, "'key' must hold a share")
+		return 0, errs.Errorf(errs.BadRequest, "'key' must contain a share")
 	}
 	info, err := t.record.Check(text)
 	if err == nil && slices.Contains(t.given, info.Index) {

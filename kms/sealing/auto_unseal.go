@@ -79,7 +79,7 @@ func (s *Service) AutoUnseal(ctx context.Context) {
 }
 
 func (s *Service) logUnsealFailure(err error, wait time.Duration) {
-	s.log.Warn("auto-unseal failed, retrying; the node can also be unsealed with shares", append(failureArgs(err), "again_in", wait)...)
+	s.log.Warn("auto-unseal failed, retrying; the node can also be unsealed with shares", append(failureArgs(err), "retry_in", wait)...)
 }
 
 // failureArgs describes a seal's failure for the server log, with the detail that clients do not get.
@@ -87,7 +87,7 @@ func failureArgs(err error) []any {
 	args := []any{"error", err}
 	var detailed interface{ Detail() string }
 	if errors.As(err, &detailed) && detailed.Detail() != "" {
-		args = append(args, "said", detailed.Detail())
+		args = append(args, "detail", detailed.Detail())
 	}
 	return args
 }
@@ -107,7 +107,7 @@ func (s *Service) awaitRecord(ctx context.Context, record *seal.Record, wait tim
 func (s *Service) tryAutoUnseal(ctx context.Context) error {
 	base, newest := s.machine.SharesRecord(), s.machine.NewestRecord()
 	if !newest.AutoUnseal() {
-		return errs.Errorf(errs.SealUnavailable, "according to this node's log, the cluster is not set up for auto-unseal: unseal with shares, then run 'signet operator migrate-seal'")
+		return errs.Errorf(errs.SealUnavailable, "the cluster is not set up for auto-unseal, as far as this node knows: unseal with shares, then run 'signet operator migrate-seal'")
 	}
 	var failures []error
 	for _, w := range s.cfg.Seals {
@@ -159,7 +159,7 @@ func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *
 	s.discardShares()
 	s.log.Info("unsealed", "seal", w.Type(), "name", w.Name())
 	if record := s.machine.SealRecord(); s.migrationDue(record) {
-		s.log.Warn("the root key is not wrapped by the configured seals: run 'signet operator migrate-seal'")
+		s.log.Warn("the seal configuration has changed, but the root key hasn't been migrated to it: run 'signet operator migrate-seal'")
 	}
 	return nil
 }

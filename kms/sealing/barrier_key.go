@@ -72,7 +72,7 @@ func (s *Service) rotateIfDue(ctx context.Context, c *node.Call, due func(*state
 			return nil, nil
 		}
 		if c.View.Term >= maxKeyVersions {
-			return nil, errs.Errorf(errs.BadRequest, "the barrier has %d key versions, which is the maximum", c.View.Term)
+			return nil, errs.Errorf(errs.BadRequest, "can't rotate the barrier key, because the barrier has %d key versions, which is the maximum", c.View.Term)
 		}
 		cmd, version, err := s.machine.NextBarrierKey(clock.Now().UnixNano())
 		if err != nil {
@@ -97,7 +97,7 @@ func (s *Service) lockSealRecord(ctx context.Context) (release func(), err error
 	case s.sealRecordLock <- struct{}{}:
 		release = func() { <-s.sealRecordLock }
 	case <-ctx.Done():
-		return func() {}, errs.Errorf(errs.Busy, "another change of the seal is under way; nothing was done, try again shortly")
+		return func() {}, errs.Errorf(errs.Busy, "another barrier key rotation, rekey, or seal migration is in progress; nothing was done, try again shortly")
 	}
 	if s.replica.RemoteLeader() != "" {
 		// This node is a follower, so it cannot call raft.Barrier. It has already caught up with
@@ -109,7 +109,7 @@ func (s *Service) lockSealRecord(ctx context.Context) (release func(), err error
 		if err = translate.Error(err); errs.Code(err) != "internal" {
 			return release, err
 		}
-		return release, errs.Errorf(errs.Busy, "earlier changes are still pending; nothing was done, try again shortly")
+		return release, errs.Errorf(errs.Busy, "earlier writes are still waiting to be committed; nothing was done, try again shortly")
 	}
 	return release, nil
 }
@@ -148,7 +148,7 @@ func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req wire.Rot
 		}
 		if d := req.Interval.Value; req.Interval.Set {
 			if d != 0 && (d < minRotationInterval || d > maxRotationInterval) {
-				return nil, errs.Errorf(errs.BadRequest, "interval must be 0 to rotate by use alone, or at least 24h and at most a hundred years, not %s", d)
+				return nil, errs.Errorf(errs.BadRequest, "interval must be at least 24h and at most 100 years, or 0 to rotate only by max_operations, not %s", d)
 			}
 			r.Interval = int64(d)
 		}

@@ -14,15 +14,15 @@ import (
 // pauses for up to 10.24 seconds between attempts to replicate to a node that was down.
 const catchUpWait = 12 * time.Second
 
-var errBehind = errs.Errorf(errs.NoLeader, "this node has just started or was cut off, and has not caught up with the cluster's log, so it cannot judge the share yet: "+
-	"the share did not count, send it again shortly; the node catches up once a majority of voters runs, sealed or not")
+var errBehind = errs.Errorf(errs.NoLeader, "this node has just started or was unreachable, and can't check the share until it has caught up with the cluster: "+
+	"the share did not count, so send it again shortly; catching up requires a quorum of running voters, sealed or not")
 
 // maxWaitingShares limits the requests that wait. They are unauthenticated, anybody can write a share that
 // looks newer, and each polls and asks the other members for their status.
 const maxWaitingShares = 16
 
-var errTooManyWaiting = errs.Errorf(errs.NoLeader, "this node cannot judge the share yet, and %d others wait already, which is the limit: "+
-	"the share did not count, send it again shortly", maxWaitingShares)
+var errTooManyWaiting = errs.Errorf(errs.NoLeader, "this node is still catching up with the cluster, and the limit of %d waiting shares has been reached: "+
+	"the share did not count, so send it again shortly", maxWaitingShares)
 
 // awaitSharesRecord waits a bounded time for a seal record that can judge share. It does not wait if
 // the node's record is as new as the share, so a node without peers unseals as it is.

@@ -232,7 +232,7 @@ func initAbandoned(request context.Context) error {
 	if request.Err() == nil {
 		return nil
 	}
-	return errs.Errorf(errs.Busy, "the request ended before the cluster was made; nothing was initialized, try again")
+	return errs.Errorf(errs.Busy, "the request was canceled or timed out; nothing was initialized, try again")
 }
 
 // firstSeal wraps a new root key with the configured seals and returns the resulting seal record.

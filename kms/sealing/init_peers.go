@@ -33,7 +33,7 @@ func (s *Service) InitStatus() wire.InitStatus {
 }
 
 var errInitNotAtNode = errs.Errorf(errs.BadRequest, "this node is configured to join a cluster (retry_join), so only a caller on the node itself can initialize it: "+
-	"run init there, without a proxy, and give 127.0.0.1 or the one address that it listens on")
+	"run 'signet operator init' on the node's machine, without a proxy, against 127.0.0.1 or the single address that it listens on")
 
 // checkPeers returns errs.BadRequest if a node that retry_join lists may have a cluster.
 func (s *Service) checkPeers(ctx context.Context, attempt string) error {
@@ -56,20 +56,20 @@ func judgePeers(answers []members.PeerStatus, attempt string) error {
 	for _, a := range answers {
 		switch {
 		case a.Err != nil:
-			silent = cmp.Or(silent, refuseInit("%s cannot be asked whether it has one: %v; start that node, or if it is gone permanently, take it out of retry_join and restart this node", a.Address, a.Err))
+			silent = cmp.Or(silent, refuseInit("it can't check whether %s is already initialized: %v; start that node, or if it is gone permanently, remove it from retry_join and restart this node", a.Address, a.Err))
 		case a.Initialized:
-			cluster = cmp.Or(cluster, refuseInit("%s has one already; put a join token of that cluster into this node's join_token_file", a.Address))
+			cluster = cmp.Or(cluster, refuseInit("%s is already initialized; put a join token of that cluster into this node's join_token_file", a.Address))
 		case a.Attempt == attempt:
 			listed = true
 		case a.Attempt != "":
-			other = cmp.Or(other, refuseInit("an init has begun at %s; if that one fails too, run init again there, and only there", a.Address))
+			other = cmp.Or(other, refuseInit("initialization has already begun at %s; if it fails, run 'signet operator init' again on that node only", a.Address))
 		}
 	}
 	if err := cmp.Or(cluster, other, silent); err != nil || listed {
 		return err
 	}
 	// The listed nodes have another list, so they may not ask this node before their own init.
-	return refuseInit("that list does not have this node; initialize one of the listed nodes, or give all nodes the same list, with every node's own address")
+	return refuseInit("retry_join doesn't list this node; initialize one of the listed nodes, or list every node's address in retry_join on all nodes")
 }
 
 func refuseInit(format string, args ...any) error {

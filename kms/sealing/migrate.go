@@ -63,7 +63,7 @@ func (s *Service) wrap(ctx context.Context, rec *audit.Record, root rootKey, wra
 			return nil, errs.SealFailure(w, err)
 		}
 		if id == clusterID {
-			return nil, errs.Errorf(errs.BadRequest, "the %s seal %s leads back to this cluster, which could then never unseal by itself; choose another", w.Type(), w.Name())
+			return nil, errs.Errorf(errs.BadRequest, "the %s seal %s leads back to this cluster, which can't decrypt its own root key while it is sealed; use another cluster or KMS", w.Type(), w.Name())
 		}
 	}
 	rec.Type, rec.Operation, rec.Outcome = audit.TypeNode, "seal/wrap", audit.OutcomeOK
@@ -73,7 +73,7 @@ func (s *Service) wrap(ctx context.Context, rec *audit.Record, root rootKey, wra
 	}
 	out, err := root.Wrap(ctx, wrappers)
 	if err != nil {
-		s.log.Warn("the root key was not wrapped", failureArgs(err)...)
+		s.log.Warn("the seal failed to encrypt the root key", failureArgs(err)...)
 		return nil, errs.SealFailure(nil, err)
 	}
 	for _, w := range out {
@@ -158,7 +158,7 @@ func (s *Service) sealsFor(to string) ([]seal.Wrapper, error) {
 	}
 	switch {
 	case len(out) == 0 && to == "":
-		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal, and nothing was changed: ask a node whose configuration has one, or pass --to %s ('to' in the request) to unseal with shares only", seal.TypeShamir)
+		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal block, so nothing was changed: use a node that has one, or pass --to %s ('to' in the request) to unseal with shares only", seal.TypeShamir)
 	case len(out) == 0 && to != seal.TypeShamir:
 		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal of the requested type: choose one of %s, or add the seal and restart the node", strings.Join(types, ", "))
 	}

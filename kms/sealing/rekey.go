@@ -85,5 +85,5 @@ func (s *Service) CatchUpForShare(ctx context.Context, share string) (caveat str
 	if s.replica.View() != nil && s.replica.AwaitFresh(ctx, 0, true) == nil {
 		return ""
 	}
-	return "this node is sealed or has no leader, so it may not know of the latest rekey: ask a serving node before you destroy any share"
+	return "this node is sealed or has no leader, so it may not know of the latest rekey: check on a node that is ready before you destroy any share"
 }

@@ -49,7 +49,7 @@ func (s *Service) Seal(c *node.Call) error {
 	defer s.node.Lifecycle.Unlock()
 	if len(s.cfg.Seals) > 0 {
 		s.autoUnseal.disabled.Store(true) // keep auto-unseal from undoing this seal, even if an attempt is in progress
-		s.autoUnseal.setReason("an operator sealed this node: unseal it with shares, or start it again")
+		s.autoUnseal.setReason("an operator sealed this node: unseal it with shares, or restart it")
 	}
 	c.ReleaseState()
 	err = s.sealNow()

@@ -31,7 +31,7 @@ func (g *shareSources) add(source string, counted bool) {
 	}
 }
 
-var errResetNeedsProof = errs.Errorf(errs.PermissionDenied, "shares were given from other addresses: reset from one of them, send a share with the reset, or wait until ten minutes have passed since the last share")
+var errResetNeedsProof = errs.Errorf(errs.PermissionDenied, "can't reset the unseal, because shares were submitted from other addresses: reset from one of them, send a share with the reset, or wait until ten minutes have passed since the last share")
 
 // ResetUnseal discards the shares submitted so far. Unless the unseal has been idle for ten
 // minutes, the request must include a valid share or come from an address that submitted one. A

@@ -9,7 +9,7 @@ tls:
   secret: ""
   # With {kind: ClusterIssuer, name: NAME}, cert-manager writes that Secret. The issuer must supply ca.crt.
   issuerRef: {}
-  # Further names in cert-manager's certificate.
+  # Additional names in cert-manager's certificate.
   dnsNames: []
 
 # Auto-unseal. Without it, every Pod waits for shares after each start.
@@ -19,16 +19,16 @@ seal:
   # For signet-seal-pkcs11: module, token, key, and pinSecret, a Secret with the key "pin".
   pkcs11: {}
 
-# The volumes of each Pod. Kubernetes allows no change after the installation.
+# The volumes of each Pod. You can't change these settings after the installation.
 storage:
   class: ""
   data: 10Gi
   # The oldest records are pruned when the log takes three quarters of this.
   audit: 20Gi
 
-# Further settings of the server's file, in its JSON form, such as {log_level: debug}.
+# Additional settings of the server's file, in its JSON form, such as {log_level: debug}.
 config: {}
-# Further variables, as in a container's env.
+# Additional variables, as in a container's env.
 env: []
 # Names of Secrets to mount at /etc/signet/secrets/NAME.
 secrets: []
@@ -37,16 +37,16 @@ secrets: []
 kubernetesAuth: false
 
 monitoring:
-  # Makes a ServiceMonitor. It needs tokenSecret, or config.unauthenticated_metrics.
+  # Creates a ServiceMonitor. It needs tokenSecret, or config.unauthenticated_metrics.
   serviceMonitor: false
   # A Secret whose key "token" may read sys/metrics.
   tokenSecret: ""
-  # Makes a PrometheusRule. One serves all Signet clusters of a Prometheus.
+  # Creates a PrometheusRule. Each Prometheus needs only one, even if it monitors several Signet clusters.
   rules: false
-  # The labels by which your Prometheus selects both.
+  # The labels by which your Prometheus selects the ServiceMonitor and the PrometheusRule.
   labels: {}
 
-# With false, Pods may share a machine, whose loss then stops the cluster. For trials.
+# Set this to false only for testing. If Pods share a machine, losing that machine stops the cluster.
 onePodPerMachine: true
 nodeSelector: {}
 tolerations: []

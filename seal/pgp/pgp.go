@@ -43,7 +43,7 @@ type Key struct {
 var (
 	errNotKey  = errors.New("it is not an OpenPGP public key: export one with 'gpg --export NAME'")
 	errPrivate = errors.New("it is a private key: export the public key with 'gpg --export NAME'")
-	errSeveral = errors.New("it holds several keys: export one with 'gpg --export FINGERPRINT'")
+	errSeveral = errors.New("it contains several keys: export one with 'gpg --export FINGERPRINT'")
 )
 
 // Parse reads one public key that is binary, in ASCII armor, or either of these in base64. Errors
@@ -69,7 +69,7 @@ func parseBinary(binary []byte) (*Key, error) {
 	}
 	entity, err := openpgp.ReadEntity(packet.NewReader(bytes.NewReader(binary)))
 	if err != nil {
-		return nil, errors.New("it is damaged, has no user id, or uses an unsupported algorithm")
+		return nil, errors.New("it is damaged, has no user ID, or uses an unsupported algorithm")
 	}
 	k := &Key{entity, binary, time.Now()}
 	if _, err := k.Encrypt([]byte("trial")); err != nil {
@@ -114,7 +114,7 @@ func decode(data []byte, allowPrivate bool) ([]byte, error) {
 	case text == "":
 		return nil, errors.New("it is empty: 'gpg --export NAME' writes nothing if it finds no such key")
 	case strings.HasPrefix(text, "keybase:"):
-		return nil, errors.New("keybase names are not looked up: give the public key itself")
+		return nil, errors.New("Keybase names aren't supported: provide the public key itself")
 	case strings.Contains(text, "PRIVATE KEY") && !allowPrivate:
 		return nil, errPrivate
 	case strings.Contains(text, "-----BEGIN PGP MESSAGE") && blocks == 1, IsMessage(text):

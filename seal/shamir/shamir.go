@@ -19,18 +19,18 @@ const (
 var (
 	// ErrParams means that the number of shares or the threshold is invalid. It is returned with
 	// the reason appended.
-	ErrParams = errors.New("shamir: impossible number of shares or threshold")
+	ErrParams = errors.New("shamir: invalid number of shares or threshold")
 	// ErrTooFew means that Recover got fewer values than the threshold, or different numbers of
 	// values and indexes.
 	ErrTooFew = errors.New("shamir: fewer shares than the threshold")
 	// ErrIndex means that an index is outside 1 to 255.
 	ErrIndex = errors.New("shamir: share index is not within 1 to 255")
 	// ErrRepeated means that an index appears twice.
-	ErrRepeated = errors.New("shamir: the same share twice")
+	ErrRepeated = errors.New("shamir: the same share was submitted twice")
 	// ErrValue means that a value is not a canonical 32-byte scalar.
 	ErrValue = errors.New("shamir: share value is not a canonical 32-byte scalar")
 	// ErrZero means that the recovered secret is zero, which Split never generates.
-	ErrZero = errors.New("shamir: the shares give an empty secret")
+	ErrZero = errors.New("shamir: the shares are invalid, because they combine to an empty secret")
 )
 
 // Check validates the number of shares n and the threshold k: 1 ≤ k ≤ n ≤ 255. It rejects a

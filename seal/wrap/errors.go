@@ -35,5 +35,5 @@ func (f *Failure) Unwrap() error { return f.cause }
 // interrupted returns the Failure for a provider call that was stopped because the caller's context
 // ended.
 func interrupted(ctx context.Context, call string, began time.Time) *Failure {
-	return &Failure{text: fmt.Sprintf("%s was stopped after %s because the request ended", call, time.Since(began).Round(time.Millisecond)), cause: ctx.Err()}
+	return &Failure{text: fmt.Sprintf("%s was stopped after %s because the request was canceled or timed out", call, time.Since(began).Round(time.Millisecond)), cause: ctx.Err()}
 }

@@ -65,10 +65,10 @@ func NewExec(c ExecConfig) (*Exec, error) {
 		e.timeout = defaultTimeout
 	}
 	if e.timeout < time.Second || e.timeout > time.Minute {
-		return nil, fieldError("timeout", "want 1s to 1m")
+		return nil, fieldError("timeout", "must be between 1s and 1m")
 	}
 	if seal.CheckName(e.name) != nil {
-		return nil, fieldError("name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
+		return nil, fieldError("name", "must be 1 to 128 letters, digits, dots, hyphens, underscores, and slashes")
 	}
 	trusted := trustedUsers()
 	if os.Geteuid() == 0 {
@@ -155,15 +155,15 @@ func (e *Exec) runToEnd(caller, timed context.Context, verb string, command []st
 	ended := (*exec.ExitError)(nil)
 	switch {
 	case stdout.over:
-		f.text = fmt.Sprintf("its %s command gave more than %d bytes and was stopped", verb, maxOutput)
+		f.text = fmt.Sprintf("its %s command printed more than %d bytes and was stopped", verb, maxOutput)
 	case errors.Is(err, exec.ErrWaitDelay):
-		f.text = fmt.Sprintf("its %s command left a process behind that holds its output; redirect that process's stdout and stderr", verb)
+		f.text = fmt.Sprintf("its %s command left a process behind that keeps its output open; redirect that process's stdout and stderr", verb)
 	case errors.As(err, &ended) && ended.Exited():
-		f.text = fmt.Sprintf("its %s command ended with status %d%s", verb, ended.ExitCode(), statusMeaning(ended.ExitCode()))
+		f.text = fmt.Sprintf("its %s command exited with status %d%s", verb, ended.ExitCode(), statusMeaning(ended.ExitCode()))
 	case caller.Err() != nil:
 		return nil, interrupted(caller, "its "+verb+" command", began)
 	case ctx.Err() != nil:
-		f.text, f.cause = fmt.Sprintf("its %s command did not end within %s and was stopped", verb, e.timeout), ctx.Err()
+		f.text, f.cause = fmt.Sprintf("its %s command did not finish within %s and was stopped", verb, e.timeout), ctx.Err()
 	case errors.As(err, &ended):
 		f.text = fmt.Sprintf("its %s command was killed by a signal", verb)
 	case err != nil:
@@ -179,7 +179,7 @@ func (e *Exec) runToEnd(caller, timed context.Context, verb string, command []st
 func statusMeaning(status int) string {
 	return map[int]string{
 		64: " (its arguments, or a file that they name, are wrong)",
-		65: " (the key rejects its input: it is another key, or of the wrong kind)",
+		65: " (the key rejects its input: check that it is the right key, and that it supports encryption)",
 		66: " (the key does not exist, or is disabled)",
 		69: " (the KMS or HSM is not available)",
 		77: " (access to the key is denied)",

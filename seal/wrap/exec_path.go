@@ -27,7 +27,7 @@ func withOwnerOf(path string, users []int) []int {
 // checkCommand rejects a command that an untrusted user could replace.
 func checkCommand(command []string, trusted []int) error {
 	if len(command) == 0 || !filepath.IsAbs(command[0]) {
-		return errors.New("want a list: the absolute path of a command, from /, then its arguments")
+		return errors.New("must be a list with the absolute path of a command, followed by its arguments")
 	}
 	info, err := os.Stat(command[0])
 	switch {
@@ -82,11 +82,11 @@ func checkEntry(path string, info os.FileInfo, trusted []int) error {
 	case !slices.Contains(trusted, owner(info)):
 		return fmt.Errorf("%s belongs to user %d, who could replace the command and get the root key; it must belong to root or to the server's user", path, owner(info))
 	case info.Mode().IsRegular() && perm&0o022 != 0:
-		return fmt.Errorf("%s can be written by others (mode %04o), who would get the root key; run chmod go-w on it", path, perm)
+		return fmt.Errorf("%s can be written by others (mode %04o), who could change the command to steal the root key; run chmod go-w on it", path, perm)
 	case plainDir && perm&0o002 != 0:
-		return fmt.Errorf("anybody can put another command into %s (mode %04o), which would get the root key; run chmod go-w on it", path, perm)
+		return fmt.Errorf("any user can replace the command in %s (mode %04o) to steal the root key; run chmod go-w on it", path, perm)
 	case plainDir && perm&0o020 != 0:
-		return fmt.Errorf("the group of %s can put another command into it (mode %04o), which would get the root key; run chmod g-w on it, or move the command", path, perm)
+		return fmt.Errorf("the group of %s (mode %04o) can replace the command to steal the root key; run chmod g-w on it, or move the command", path, perm)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func (r *renewer) attempt(ctx context.Context) {
 		r.retry, r.status.Warning, r.status.Detail = 0, r.warning(info), ""
 		return
 	}
-	why := "the node's log says why"
+	why := "see the server log for the cause"
 	if statusOf(err) == http.StatusForbidden {
 		why = "it has expired or was revoked, or its policies do not allow auth/token/lookup-self and renew-self"
 	}
@@ -135,7 +135,7 @@ func (r *renewer) renew(ctx context.Context) error {
 	err := r.transit.call(ctx, http.MethodPost, "auth/token/renew-self", struct{}{}, &out)
 	switch {
 	case statusOf(err) == http.StatusBadRequest:
-		return errors.New("answers 400: the token has reached its maximum lifetime, or its role was deleted")
+		return errors.New("responded with 400: the token has reached its maximum lifetime, or its role was deleted")
 	case err != nil:
 		return err
 	case out.Auth == nil:
@@ -161,7 +161,7 @@ func (r *renewer) warning(i tokenInfo) string {
 	case i.expires() && !i.Renewable:
 		return "its token is not renewable" + replaceToken
 	case i.NumUses != 0:
-		return "its token has a limit of uses, which renewals use up" + replaceToken
+		return "its token has a limited number of uses, and each renewal consumes one" + replaceToken
 	case r.capped:
 		return "the last renewal gave its token less time than before, so it is nearing its maximum lifetime" + replaceToken
 	case i.ExplicitMax > 0:
@@ -171,7 +171,7 @@ func (r *renewer) warning(i tokenInfo) string {
 	case i.expires() && i.Period == 0 && i.Role == "":
 		return "its token is not periodic and will expire at its maximum lifetime" + replaceToken
 	case !i.Orphan:
-		return "its token is not an orphan and will end with the token that created it" + replaceToken
+		return "its token is not an orphan, so it will be revoked with the token that created it" + replaceToken
 	}
 	return ""
 }

@@ -59,7 +59,7 @@ func (t token) read() (string, error) {
 	}
 	text := savedtext.Secret(string(decoded))
 	if !validToken(text) {
-		return "", fmt.Errorf("%s holds no token: one line of printable characters", t.file)
+		return "", fmt.Errorf("%s must contain a token, as one line of printable characters", t.file)
 	}
 	return text, checkTokenKind(text, t.file)
 }

@@ -74,17 +74,17 @@ func NewTransit(c TransitConfig) (*Transit, error) {
 			found = append(found, fieldError(field, "%s", why))
 		}
 	}
-	require(t.timeout >= time.Second && t.timeout <= time.Minute, "timeout", "want 1s to 1m")
+	require(t.timeout >= time.Second && t.timeout <= time.Minute, "timeout", "must be between 1s and 1m")
 	if c.KeyName == "" {
-		found = append(found, fieldError("key_name", "want the name of the external KMS key that wraps the root key"))
+		found = append(found, fieldError("key_name", "must be the name of the external KMS key that wraps the root key"))
 	} else {
-		require(path(c.KeyName) && !strings.Contains(c.KeyName, "/"), "key_name", "want letters, digits, dots, hyphens and underscores")
-		require(seal.CheckName(t.name) == nil, "name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
+		require(path(c.KeyName) && !strings.Contains(c.KeyName, "/"), "key_name", "may contain only letters, digits, dots, hyphens, and underscores")
+		require(seal.CheckName(t.name) == nil, "name", "must be 1 to 128 letters, digits, dots, hyphens, underscores, and slashes")
 	}
-	require(path(t.mount), "mount_path", "want the path of a transit engine, such as transit")
-	require(t.namespace == "" || path(t.namespace), "namespace", "want the path of a namespace")
-	require((c.Token == "") != (c.TokenFile == ""), "token", "want either token or token_file")
-	require(c.Token == "" || validToken(c.Token), "token", "want printable characters without spaces")
+	require(path(t.mount), "mount_path", "must be the path of a transit engine, such as transit")
+	require(t.namespace == "" || path(t.namespace), "namespace", "must be the path of a namespace")
+	require((c.Token == "") != (c.TokenFile == ""), "token", "set either token or token_file, but not both")
+	require(c.Token == "" || validToken(c.Token), "token", "may contain only printable characters without spaces")
 	if t.token = fixedToken(c.Token); c.TokenFile != "" {
 		t.token = token{file: c.TokenFile}
 	}
@@ -168,7 +168,7 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 			return seal.Wrapping{}, t.failure(err, "encrypt")
 		}
 		if out.Data.Ciphertext == "" {
-			return seal.Wrapping{}, t.fail("answers encrypt without a ciphertext: it is not a transit engine")
+			return seal.Wrapping{}, t.fail("returned no ciphertext; check that mount_path is a transit engine")
 		}
 		if f == formBound && t.ignoredAD(ctx, out.Data.Ciphertext, secret) {
 			f = formPlain

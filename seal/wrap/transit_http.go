@@ -28,7 +28,7 @@ func baseURL(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "" {
 		// Do not quote the address in the error, because it may contain a password.
-		return "", fieldError("address", "want a URL of scheme, host and port, such as https://vault.example:8200")
+		return "", fieldError("address", "must be a URL with only a scheme, host, and port, such as https://vault.example:8200")
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
 		return "", fieldError("address", "http is for loopback addresses only, because the token would be sent unencrypted: use https")
@@ -56,15 +56,15 @@ func (c tlsFiles) httpClient() (*http.Client, error) {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fieldError("tls_ca_cert", "%s holds no certificate in PEM", c.CACert)
+			return nil, fieldError("tls_ca_cert", "%s contains no certificate in PEM format", c.CACert)
 		}
 	}
 	if (c.ClientCert == "") != (c.ClientKey == "") {
-		return nil, fieldError("tls_client_cert", "want tls_client_cert and tls_client_key, or neither")
+		return nil, fieldError("tls_client_cert", "set both tls_client_cert and tls_client_key, or neither")
 	}
 	if c.ClientCert != "" {
 		if err := savedtext.AddKeyPair(config, c.ClientCert, c.ClientKey); err != nil {
-			return nil, fieldError("tls_client_cert", "%s with tls_client_key %s: %v", c.ClientCert, c.ClientKey, err)
+			return nil, fieldError("tls_client_cert", "can't load %s with tls_client_key %s: %v", c.ClientCert, c.ClientKey, err)
 		}
 	}
 	return &http.Client{
@@ -163,7 +163,7 @@ func readFiles[T any](ctx context.Context, limit detach.Limit, read func() (T, e
 // without the KMS address.
 type tokenError struct{ err error }
 
-func (e *tokenError) Error() string { return "the token: " + e.err.Error() }
+func (e *tokenError) Error() string { return "can't read the token: " + e.err.Error() }
 func (e *tokenError) Unwrap() error { return e.err }
 
 func (t *Transit) fail(format string, args ...any) error {
@@ -186,13 +186,13 @@ func (t *Transit) failure(err error, verb string) error {
 	case errors.As(err, &failed):
 		return failed
 	case errors.As(err, &status):
-		return t.fail("answers %d: %s", status.status, reason(status.status, verb, path))
+		return t.fail("responded with %d: %s", status.status, reason(status.status, verb, path))
 	case errors.As(err, &file):
 		return &Failure{text: file.Error()}
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timed) && timed.Timeout():
-		return &Failure{text: fmt.Sprintf("%s does not answer within %s", t.base, t.timeout), cause: err}
+		return &Failure{text: fmt.Sprintf("%s did not respond within %s", t.base, t.timeout), cause: err}
 	case errors.As(err, &cert):
-		return t.fail("shows a certificate that is not trusted here: %v; see tls_ca_cert and tls_server_name", cert.Err)
+		return t.fail("presented a certificate that is not trusted: %v; check tls_ca_cert and tls_server_name", cert.Err)
 	case errors.As(err, &remote):
 		return t.fail("cannot be reached: %v", remote.Err)
 	}
@@ -204,20 +204,20 @@ func reason(status int, verb, path string) string {
 	case status == http.StatusTooManyRequests:
 		return "it is rate limiting requests"
 	case verb == "" && status >= 400 && status < 500:
-		return "it refuses the request"
+		return "it rejected the request"
 	case status == http.StatusForbidden || status == http.StatusUnauthorized:
 		return "the token has expired, or its policies do not allow update on " + path +
 			"; if it is a wrapping token from Vault, unwrap it first"
 	case status == http.StatusNotFound:
 		return "there is no such engine or key: " + path
 	case status == http.StatusBadRequest && verb == "decrypt":
-		return "the key does not decrypt the wrapped root key: it is another key, the version that wrapped it is not allowed any more, or the seal record is another cluster's"
+		return "the key does not decrypt the wrapped root key: check that it is the right key, that the version that wrapped the root key is still allowed, and that the data belongs to this cluster"
 	case status == http.StatusBadRequest:
 		return "the key does not exist or does not encrypt: " + path
 	case status == http.StatusServiceUnavailable:
 		return "it is sealed, or not ready"
 	case status >= 300 && status < 400:
-		return "it redirects, which is not followed: give the address that it redirects to"
+		return "Signet doesn't follow redirects: set address to the redirect's target"
 	}
 	return "the request failed"
 }

@@ -39,9 +39,9 @@ func AppRoleSource(method client.AppRole, roleIDFile, secretIDFile string, warn 
 		token, err := source(ctx)
 		switch {
 		case unread != nil && err != nil:
-			err = fmt.Errorf("%v; with the former ids: %w", unread, err)
+			err = fmt.Errorf("%v; logging in with the previous role ID and secret ID also failed: %w", unread, err)
 		case unread != nil:
-			warn(fmt.Sprint("the former ids stay in use: ", unread))
+			warn(fmt.Sprint("still using the previous role ID and secret ID: ", unread))
 		}
 		return token, err
 	}, err
@@ -82,7 +82,7 @@ func readID(path, label string, private bool) (id client.Secret, err error) {
 		ids = strings.Fields(savedtext.Secret(string(text)))
 	}
 	if len(ids) != 1 {
-		return id, fmt.Errorf("%s must hold one %s, and nothing else", path, label)
+		return id, fmt.Errorf("%s must contain one %s, and nothing else", path, label)
 	}
 	return wire.SecretOf(ids[0]), nil
 }

@@ -40,15 +40,15 @@ func OwnDirectory(program, flag, path string) (_ *os.File, err error) {
 	}
 	switch owner := int(info.Sys().(*syscall.Stat_t).Uid); {
 	case owner != os.Geteuid():
-		return nil, fmt.Errorf("it belongs to user %d, and %s runs as %d: chown it", owner, program, os.Geteuid())
+		return nil, fmt.Errorf("the directory belongs to user %d, but %s runs as user %d; change its owner with chown", owner, program, os.Geteuid())
 	case info.Mode().Perm()&0o022 != 0:
-		return nil, errors.New("other users can write it: chmod go-w it, or name a directory of its own")
+		return nil, errors.New("other users can write to the directory; run chmod go-w on it, or choose a private directory")
 	}
 	if err := unix.Access(path, unix.W_OK); err != nil {
 		return nil, err
 	}
 	if err = unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
-		return nil, fmt.Errorf("another %s uses it, or two flags name the same directory", program)
+		return nil, fmt.Errorf("another %s uses this directory, or two flags name the same directory", program)
 	}
 	return dir, err
 }
@@ -61,7 +61,7 @@ func Listen(dir, name string) (net.Listener, error) {
 		return nil, err
 	}
 	if len(path) > maxSocketPath {
-		return nil, fmt.Errorf("%s is longer than the %d bytes that a socket's path may have: shorten --socket-dir", path, maxSocketPath)
+		return nil, fmt.Errorf("the socket path %s is longer than the limit of %d bytes: shorten --socket-dir", path, maxSocketPath)
 	}
 	if info, err := os.Lstat(path); err == nil {
 		// A container runtime makes a directory where a missing socket is to be mounted.

@@ -38,7 +38,7 @@ func tokenLogger(logger hclog.Logger) func(seal.TokenStatus) {
 	return func(s seal.TokenStatus) {
 		switch {
 		case s.Warning == "" && last != "":
-			logger.Info("the token of a seal is in order again")
+			logger.Info("the transit seal's token is healthy again")
 		case s.Warning != "" && (s.Warning+s.Detail != last || time.Since(loggedAt) >= time.Hour):
 			args := []any{"why", s.Warning}
 			if s.Detail != "" {
@@ -47,7 +47,7 @@ func tokenLogger(logger hclog.Logger) func(seal.TokenStatus) {
 			if ttl, ok := s.TTL(); ok {
 				args = append(args, "expires_in", ttl.Round(time.Second).String())
 			}
-			logger.Warn("a seal may not unseal this node at a later start", args...)
+			logger.Warn("auto-unseal may fail at the next start because of the transit seal's token", args...)
 			loggedAt = time.Now()
 		}
 		last = s.Warning + s.Detail

@@ -55,7 +55,7 @@ func (c *limitedConn) readHeader() {
 	peer := c.Conn.RemoteAddr()
 	listed := c.l.proxies.Protocol.Contains(ipOf(peer))
 	if !listed && c.l.proxies.DenyOthers {
-		c.header.refusal = fmt.Errorf("refused a connection from %s, which is not in proxy_protocol_authorized_addrs", peer)
+		c.header.refusal = fmt.Errorf("rejected a connection from %s, which is not in proxy_protocol_authorized_addrs", peer)
 		return
 	}
 	rest := bufio.NewReaderSize(c.Conn, 256) // holds a whole version 1 header, as the parser demands
@@ -67,7 +67,7 @@ func (c *limitedConn) readHeader() {
 	case errors.As(err, new(*net.OpError)): // the peer was silent or hung up, as a TCP check does
 		return
 	case err != nil && !errors.Is(err, proxyproto.ErrNoProxyProtocol):
-		c.header.refusal = fmt.Errorf("refused a connection from %s, whose PROXY header is malformed: %w", peer, err)
+		c.header.refusal = fmt.Errorf("rejected a connection from %s, whose PROXY header is malformed: %w", peer, err)
 		return
 	}
 	c.header.rest, c.Proxied = rest, listed || header != nil

@@ -30,7 +30,7 @@ func openDev(ctx context.Context, c *config.Config, rootToken string, service *k
 	if service.Core.Replica.Initialized() {
 		share, err := os.ReadFile(file)
 		if err != nil {
-			return kms.Token{}, fmt.Errorf("the share of this development node is gone, and its data with it: %w", err)
+			return kms.Token{}, fmt.Errorf("can't unseal this development node without its share file; to start over, use an empty --data-dir: %w", err)
 		}
 		_, err = service.Sealing.Unseal(ctx, o, strings.TrimSpace(string(share)))
 		if err == nil && rootToken != "" && !acceptsToken(service, o, rootToken) {

@@ -64,7 +64,7 @@ func finishRequests(ctx context.Context, logger hclog.Logger, service *kms.Servi
 	}
 	service.Hurry()
 	if err := web.Shutdown(ctx); err != nil && !errors.Is(err, context.Canceled) {
-		logger.Warn("some requests did not finish in time and are cut off", "error", err)
+		logger.Warn("closing connections whose requests did not finish in time", "error", err)
 		_ = web.Close()
 	}
 }

@@ -10,9 +10,9 @@ import (
 // that is not in effect.
 func harden() []string {
 	unix.Umask(0o077)
-	refused := []string{"memory is not locked and may be swapped: macOS cannot do that"}
+	refused := []string{"memory is not locked and may be swapped, because macOS doesn't support locking it"}
 	if err := unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}); err != nil {
-		refused = append(refused, fmt.Sprintf("core dumps are not off: %v", err))
+		refused = append(refused, fmt.Sprintf("can't disable core dumps: %v", err))
 	}
 	return refused
 }

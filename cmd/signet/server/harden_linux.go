@@ -20,8 +20,8 @@ func harden() []string {
 	// reserved address space of the Go runtime would be made resident at once.
 	try("memory is not locked and may be swapped (CAP_IPC_LOCK or an unlimited RLIMIT_MEMLOCK is needed: LimitMEMLOCK=infinity, ulimit -l unlimited)",
 		lockIfUnlimited(func() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }))
-	try("core dumps are not off", unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}))
-	try("the process can be dumped or traced", unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0))
+	try("can't disable core dumps", unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}))
+	try("can't prevent other processes from tracing this one", unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0))
 	return warnings
 }
 

@@ -44,11 +44,11 @@ func admit(ctx context.Context, address, caCert string, req *members.AdmitReques
 	case errors.As(err, &refused) && refused.Code == wire.BadRequest:
 		return nil, errs.Rephrase(errs.BadRequest, strings.Join(refused.Errors, "; "))
 	case errors.As(err, &refused) && refused.Code == wire.NotInitialized:
-		return nil, errs.Rephrase(errs.NotAdmitted, address+" is in no cluster itself, or is this node: name a node that is in the cluster")
+		return nil, errs.Rephrase(errs.NotAdmitted, address+" is not initialized: use the address of a node that is already in the cluster")
 	case errors.As(err, &refused):
-		return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("%s does not admit this node: %s", address, strings.Join(refused.Errors, "; ")))
+		return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("%s rejected this node's join request: %s", address, strings.Join(refused.Errors, "; ")))
 	}
-	return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("this node cannot ask %s to admit it: %v", address, err))
+	return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("can't send a join request to %s: %v", address, err))
 }
 
 // admitter returns the function that sends join requests, or nil for a development node.
@@ -67,7 +67,7 @@ func admitter(cfg *config.Config) api.Admitter {
 				return admit(ctx, address, caCert, req)
 			}
 		}
-		return nil, errs.Rephrase(errs.BadRequest, "the configuration of this node has retry_join, and it joins only through an address that is named there")
+		return nil, errs.Rephrase(errs.BadRequest, "this node can join only through an address in its retry_join configuration; use one of those addresses")
 	}
 }
 
@@ -153,11 +153,11 @@ var errTokenFile = errors.New("join_token_file")
 // withTokenAdvice says how to get a join token, if that is what the node lacks. It mentions init only while
 // no peer is known to have a cluster, since init would make a second one.
 func withTokenAdvice(err error, peer members.PeerStatus, nodeID string) error {
-	const advice = "%w; 'signet operator raft join-token %s' creates a token for its join_token_file"
+	const advice = "%w; create a token with 'signet operator raft join-token %s', and save it in this node's join_token_file"
 	switch noToken := errors.Is(err, errTokenFile); {
 	case noToken && !peer.Initialized:
 		return errs.WithSubcode(wire.SubcodeNoCluster,
-			fmt.Errorf(advice+", or for a new cluster 'signet operator init --join-nodes' on one node", err, nodeID))
+			fmt.Errorf(advice+", or, for a new cluster, run 'signet operator init --join-nodes' on one node", err, nodeID))
 	case noToken, errors.Is(err, errs.InvalidCredentials):
 		return fmt.Errorf(advice, err, nodeID)
 	}
@@ -183,9 +183,9 @@ func (at peerNode) join(ctx context.Context, service *kms.Service, peer members.
 	case err != nil:
 		return fmt.Errorf("%w: %w", errTokenFile, err)
 	case peer.Err != nil:
-		return fmt.Errorf("this node cannot ask %s to admit it: %w", at.LeaderAPIAddr, peer.Err)
+		return fmt.Errorf("can't send a join request to %s: %w", at.LeaderAPIAddr, peer.Err)
 	case !peer.Initialized:
-		return errors.New("no node that retry_join lists is in a cluster")
+		return errors.New("none of the nodes in retry_join is initialized yet")
 	}
 	caCert, err := at.caCert()
 	if err != nil {

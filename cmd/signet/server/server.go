@@ -60,7 +60,7 @@ func Run(ctx context.Context, o Options) error {
 	logger := newLogger(cfg, o.Log)
 	tuneGC()
 	for _, warning := range harden() {
-		logger.Warn("the process could not be hardened fully", "what", warning)
+		logger.Warn("a memory protection is unavailable", "what", warning)
 	}
 	logRSA(logger)
 	cfg.LogWarnings(logger)
@@ -76,7 +76,7 @@ func Run(ctx context.Context, o Options) error {
 	}
 	defer func() {
 		if err := service.Close(); err != nil {
-			logger.Error("could not close cleanly; acknowledged writes are on disk", "error", err)
+			logger.Error("could not close cleanly during shutdown; acknowledged writes are on disk", "error", err)
 		}
 	}()
 	watchLog(service, o.Log)

@@ -38,9 +38,9 @@ const (
 func (s *Service) Run(ctx context.Context) {
 	var last scan
 	machine.Parallel(
-		func() { s.repeat(ctx, "could not remove the data that the old shares open", s.purge) },
+		func() { s.repeat(ctx, "rekey cleanup failed: the old shares can still decrypt some of this node's data", s.purge) },
 		func() {
-			s.repeat(ctx, "could not re-encrypt all private keys", func(ctx context.Context) error { return s.resealIfDue(ctx, &last) })
+			s.repeat(ctx, "could not re-encrypt all private keys after the rekey", func(ctx context.Context) error { return s.resealIfDue(ctx, &last) })
 		},
 	)
 }
@@ -72,7 +72,7 @@ func (s *Service) purge(ctx context.Context) error {
 		return err
 	}
 	s.purged.Store(mark)
-	s.node.Log.Info("shares from before the last rekey open nothing in this data directory")
+	s.node.Log.Info("rekey complete: the old shares can't decrypt this node's data")
 	return nil
 }
 

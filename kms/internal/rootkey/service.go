@@ -73,7 +73,7 @@ func (s *Service) askAll(ctx context.Context, timeout time.Duration, ids []strin
 			}
 			var err error
 			if responses[i], err = ask(ctx, id, op, body); err != nil {
-				s.node.Log.Debug("a member did not take part in a rekey", "node", id, "request", op, "error", err)
+				s.node.Log.Debug("a node didn't respond to a rekey request", "node", id, "request", op, "error", err)
 			}
 		})
 	}

@@ -22,9 +22,9 @@ const switchTimeout = 20 * time.Second
 // ErrSuperseded means that another rekey took effect first.
 var ErrSuperseded = errs.Errorf(errs.BadRequest, "another rekey has replaced the shares; this one has no effect, so destroy its new shares")
 
-var errAbandoned = errs.Errorf(errs.Busy, "the request ended before the rekey was committed; nothing was changed")
+var errAbandoned = errs.Errorf(errs.Busy, "the request was canceled or timed out before the rekey was committed; nothing was changed")
 
-var errNotWanted = errs.Errorf(errs.NoLeader, "the leader could not confirm that this node still waits for the rekey; nothing was changed")
+var errNotWanted = errs.Errorf(errs.NoLeader, "the leader could not confirm that the rekey is still in progress on this node; nothing was changed, try again")
 
 // Conditions must still hold when the leader commits a rekey.
 type Conditions struct {

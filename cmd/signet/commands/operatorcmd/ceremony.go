@@ -86,10 +86,10 @@ func (m *ceremony) abandon(ctx context.Context, cancel cancelFunc, nonce string)
 		m.c.Note("the ceremony had already ended: " + cli.Printable(err.Error()))
 		return
 	} else if err != nil {
-		m.c.Note("the ceremony could not be cancelled; before you start again, run: " + m.command + " --cancel")
+		m.c.Note("couldn't cancel the ceremony; before you start again, run: " + m.command + " --cancel")
 		return
 	}
-	m.c.Note("the ceremony is cancelled: run the command again to start over")
+	m.c.Note("the ceremony was canceled: run the command again to start over")
 }
 
 // cancel implements --cancel for the ceremony s. It reads a share only if the server requires one.

@@ -43,9 +43,9 @@ func checkThreshold(cmd *cobra.Command, shares, threshold int) error {
 	if threshold >= 1 && threshold <= shares {
 		return nil
 	}
-	text := fmt.Sprintf("--threshold is between 1 and --shares, not %d of %d", threshold, shares)
+	text := fmt.Sprintf("--threshold must be between 1 and --shares, but it is %d with %d shares", threshold, shares)
 	if given := cmd.Flags().Changed; !given("threshold") || !given("shares") {
-		text += "; give both flags, since one of these numbers is a default"
+		text += "; one of these numbers is a default, so set both flags"
 	}
 	return cli.Usage(cmd, text)
 }

@@ -18,7 +18,7 @@ import (
 func (m *ceremony) collect(ctx context.Context, prompt string, submit func(client.Secret) (wire.CeremonyStatus, error)) error {
 	m.counted, m.inFlight, m.refused = client.Secret{}, client.Secret{}, 0
 	if m.c.Interactive() {
-		m.c.Note("enter one " + prompt + " at a time; an empty line stops")
+		m.c.Note("enter one " + prompt + " at a time, or an empty line to stop")
 	}
 	for {
 		share, err := m.input.Next(ctx, prompt)
@@ -31,7 +31,7 @@ func (m *ceremony) collect(ctx context.Context, prompt string, submit func(clien
 		}
 		if why := shareFault(err); why != "" {
 			m.refused++
-			m.c.Note(m.input.Position() + " was refused and not counted: " + cli.Printable(why))
+			m.c.Note(m.input.Position() + " was rejected and not counted: " + cli.Printable(why))
 			continue
 		}
 		if err != nil {
@@ -61,8 +61,8 @@ func shareFault(err error) string {
 
 // tooFewShares is the error of a single-command ceremony whose input ended early.
 func (m *ceremony) tooFewShares(s wire.CeremonyStatus) error {
-	return cli.WithHints(fmt.Errorf("too few shares: %d of %d were given", s.Progress, s.Required),
-		"give them all in one run, or collect them from several people with: "+m.command+" --init")
+	return cli.WithHints(fmt.Errorf("too few shares: received %d of the %d required", s.Progress, s.Required),
+		"enter all required shares in one run, or collect them from several people with: "+m.command+" --init")
 }
 
 // printProgress ends an invocation that added shares to a ceremony without finishing it.

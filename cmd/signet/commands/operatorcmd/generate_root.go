@@ -35,7 +35,7 @@ Exits with 4 if --nonce added a share but more shares are needed.`,
 	decode := cmd.Flags().Bool("decode", false, "read an encoded token and its one-time password, and print the root token")
 	cmd.Flags().String("pgp-key", "", "encrypt the token to the PGP public key in this `file`")
 	const otpHint = "--init prints the one-time password, and --decode reads it from a prompt or from stdin"
-	const rootOnly = "there are only root tokens: omit the flag"
+	const rootOnly = "this command generates only root tokens: omit the flag"
 	cli.AcceptVaultFlags(cmd, nil, map[string]string{"otp": otpHint, "generate-otp": otpHint, "dr-token": rootOnly, "recovery-token": rootOnly})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if err := f.check(cmd, []string{"decode", "init", "nonce", "status", "cancel"}, []string{"pgp-key", "nonce", "status", "cancel", "decode"}); err != nil {
@@ -132,7 +132,7 @@ func (m rootCeremony) printStatus(s wire.GenerateRootStatus) error {
 	}
 	if otp := s.OTP.Reveal(); otp != "" {
 		rows = append(rows, cli.Row{"otp", otp})
-		m.c.Note("send the nonce to the share holders; keep the otp to yourself, for --decode: it is shown once")
+		m.c.Note("send the nonce to the share holders; save the one-time password (otp) privately, because --decode needs it and it is shown only once")
 	}
 	return m.c.Print(s, cli.Columns(rows...))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-const lostTokenHint = "create another token, and revoke the lost one by the accessor in the audit record sys/generate-root/finish"
+const lostTokenHint = "generate another root token, and revoke the lost one by its accessor, which is in the audit record for sys/generate-root/finish"
 
 // printResult prints the token of a finished ceremony. It stays encoded if otp is empty.
 func (m rootCeremony) printResult(s wire.GenerateRootStatus, otp client.Secret) error {
@@ -30,7 +30,7 @@ func (m rootCeremony) printResult(s wire.GenerateRootStatus, otp client.Secret) 
 func printRootToken(c *cli.Env, encoded, otp client.Secret) error {
 	token, err := client.DecodeRootToken(encoded, otp)
 	if err != nil {
-		return cli.WithHints(err, "both must be complete, and come from the same ceremony")
+		return cli.WithHints(err, "check that the encoded token and the otp are complete, and come from the same ceremony")
 	}
 	return c.PrintOnce(map[string]client.Secret{"root_token": token}, cli.Line("root token: "+token.Reveal()), lostTokenHint)
 }
@@ -64,7 +64,7 @@ func decodePipedRootToken(c *cli.Env) error {
 		values = strings.Fields(text)
 	}
 	if len(values) != 2 {
-		return cli.UsageError("stdin must hold the encoded token and the otp, one per line", "if the token is encrypted to a PGP key, "+decryptAdvice)
+		return cli.UsageError("stdin must contain the encoded token and the otp, one per line", "if the token is encrypted to a PGP key, "+decryptAdvice)
 	}
 	encoded, otp := savedtext.Secret(values[0]), savedtext.Secret(values[1])
 	if len(encoded) < len(otp) { // base64 makes the encoded token the longer one

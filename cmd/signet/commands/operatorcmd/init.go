@@ -57,12 +57,12 @@ report that they don't belong to a cluster.`,
 			return err
 		}
 		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(w, out, req) },
-			"nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
+			"without the shares, nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
 		if out.JoinToken.Reveal() != "" {
 			return err
 		}
 		if len(req.JoinNodes) > 0 {
-			c.Note("warning: the server is too old for --join-nodes, and made no join token; see signet operator raft join-token")
+			c.Note("warning: the server is too old for --join-nodes, so it didn't create a join token; create one with signet operator raft join-token")
 		}
 		noteOtherNodes(ctx, c)
 		return err

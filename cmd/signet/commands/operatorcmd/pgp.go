@@ -20,7 +20,7 @@ const decryptAdvice = "decrypt the text after the colon with: base64 -d | gpg --
 func readPGPKey(name string) (string, error) {
 	const hint = "name a file written by: gpg --export NAME"
 	if strings.HasPrefix(name, "keybase:") {
-		return "", cli.UsageError("keybase names are not looked up", hint)
+		return "", cli.UsageError("Keybase names aren't supported", hint)
 	}
 	f, err := os.Open(savedtext.ExpandHome(name))
 	if err != nil {
@@ -61,7 +61,7 @@ func pgpKeysFlag(cmd *cobra.Command, shares *int) (keys []string, err error) {
 		return nil, cli.Usage(cmd, "--pgp-keys is empty")
 	}
 	if cmd.Flags().Changed("shares") && len(names) != *shares {
-		return nil, cli.Usage(cmd, fmt.Sprintf("--pgp-keys needs one file for each share, not %d for %d", len(names), *shares))
+		return nil, cli.Usage(cmd, fmt.Sprintf("--pgp-keys needs one file for each share, but lists %d for %d shares", len(names), *shares))
 	}
 	*shares, keys = len(names), make([]string, len(names))
 	for i, name := range names {

@@ -84,7 +84,7 @@ func (f *rekeyFlags) complete(cmd *cobra.Command) (err error) {
 		return err
 	}
 	if cmd.Flags().Changed("shares") && f.shares < 1 || cmd.Flags().Changed("threshold") && f.threshold < 1 {
-		return cli.Usage(cmd, "--shares and --threshold are at least 1")
+		return cli.Usage(cmd, "--shares and --threshold must be at least 1")
 	}
 	f.pgpKeys, err = pgpKeysFlag(cmd, &f.shares)
 	return err
@@ -117,7 +117,7 @@ func (m rekeyCeremony) run(ctx context.Context, cmd *cobra.Command, f rekeyFlags
 		return m.printStatus(quick, s)
 	case f.cancel:
 		if err = m.cancel(ctx, m.api.Cancel, s.CeremonyStatus, f.nonce); err == nil && s.Complete {
-			m.c.Note("destroy the shares of this rekey, after checking that an old share is still good: signet operator verify-share")
+			m.c.Note("destroy the new shares of the canceled rekey, but first check that an old share is still valid: signet operator verify-share")
 		} else if err == nil && !s.Started {
 			m.c.Note("a rekey may have taken effect, or be in progress at another node: keep its new shares, and check one with: signet operator verify-share")
 		}

@@ -71,7 +71,7 @@ func (m rekeyCeremony) submitOldShares(ctx context.Context, s wire.RekeyStatus, 
 	case s.VerificationRequired:
 		return s, cli.WithHints(err, "the old shares are still valid; see the state with: "+m.command+" --status")
 	}
-	return s, cli.WithHints(err, "this rekey has no verification: do not seal or restart any node, and repeat this command with the same share")
+	return s, cli.WithHints(err, "the new shares may already be in effect: do not seal or restart any node, and repeat this command with the same share to receive them")
 }
 
 // handOut prints the new shares and continues with the proof that the rekey waits for.
@@ -104,7 +104,7 @@ func (m rekeyCeremony) handOut(ctx context.Context, s wire.RekeyStatus) error {
 
 var errDiscarded = cli.UsageError("stdout is "+os.DevNull+", so the new shares would be lost", "write them to a terminal or a file")
 
-var errFieldLosesShares = cli.UsageError("--field would drop the rest of a result that has the shares, and is shown only once", "save all of it with -o json")
+var errFieldLosesShares = cli.UsageError("--field would drop part of the result, which contains the shares and is shown only once", "save the whole result with -o json")
 
 func isNullDevice(w io.Writer) bool {
 	f, ok := w.(*os.File)

@@ -34,7 +34,7 @@ func (m rekeyCeremony) printStatus(ctx context.Context, s wire.RekeyStatus) erro
 		}
 	}
 	if !s.Started {
-		m.c.Note("a rekey in progress shows only at the node where it started; before you destroy old shares, check a NEW one: signet operator verify-share")
+		m.c.Note("only the node where a rekey started reports its progress; before you destroy old shares, check a NEW one: signet operator verify-share")
 	}
 	return m.c.Print(out, cli.Columns(append(rows, resultRows(out.LastResult)...)...))
 }

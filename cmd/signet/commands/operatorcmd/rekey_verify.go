@@ -17,7 +17,7 @@ const (
 	verifyHint     = "to finish, enter every new share at this node within 24 hours: signet operator rekey --verify"
 	cancelHint     = "if a new share is lost: signet operator rekey --cancel"
 	keepBoth       = "KEEP BOTH the old and the new shares for now"
-	whichSetHint   = "to learn which set is valid, check a new share at a serving node: signet operator verify-share"
+	whichSetHint   = "to learn which set is valid, check a new share on a node that is ready: signet operator verify-share"
 )
 
 // pipeWait is how long a program that keeps stdin open has to send the new shares back. Without a
@@ -68,11 +68,11 @@ func (m rekeyCeremony) verifyLater(ctx context.Context, nonce string) error {
 	case err != nil:
 		return err
 	case nonce == "" && v.Started:
-		return cli.WithHints(errors.New("this rekey was started with --no-verify, and its confirmation did not arrive"),
+		return cli.WithHints(errors.New("this rekey was started with --no-verify, but the node never received confirmation that the new shares were printed"),
 			"add the --nonce that the failed command printed, or start over after: signet operator rekey --cancel")
 	case nonce == "":
-		return cli.WithHints(fmt.Errorf("no new shares await verification at node %s", v.Node),
-			"a rekey stays at the node where it started, and ends if that node restarts: see signet operator rekey --status", whichSetHint)
+		return cli.WithHints(fmt.Errorf("node %s has no new shares to verify", v.Node),
+			"use the node where the rekey started; restarting that node cancels the rekey: see signet operator rekey --status", whichSetHint)
 	case v.Started:
 		m.c.Note("this rekey was started by " + cli.Printable(v.StartedBy))
 	}
@@ -148,7 +148,7 @@ func (m rekeyCeremony) settle(ctx context.Context, failure error, nonce string, 
 		}
 		return v, cli.WithHints(failure, keepBoth, next, whichSetHint)
 	}
-	m.c.Note("the node confirms the new shares")
+	m.c.Note("the node confirms the new shares are valid")
 	v.Result = m.lastResult(ctx)
 	return v, nil
 }

@@ -13,7 +13,7 @@ import (
 func warnAboutSplit(c *cli.Env, cmd *cobra.Command, shares, threshold int, pgpKeys []string) {
 	given := cmd.Flags().Changed
 	if chosen := given("threshold") && (given("shares") || given("pgp-keys")); !chosen && threshold == shares && shares > 1 {
-		c.Note(fmt.Sprintf("warning: all %d shares will be needed, so losing one loses them all; --shares and --threshold choose other numbers", shares))
+		c.Note(fmt.Sprintf("warning: all %d shares will be needed to unseal, so losing one makes the data unrecoverable; consider a --threshold that is lower than --shares", shares))
 	}
 	keys, _ := pgp.ParseList(pgpKeys, shares) // readPGPKey has validated them
 	fingerprints := make([]string, len(keys))
@@ -28,7 +28,7 @@ func warnAboutSoleHolder(c *cli.Env, fingerprints []string, threshold int) {
 	held := map[string]int{} // fingerprint → number of shares
 	for _, key := range fingerprints {
 		if held[key]++; held[key] == max(threshold, 2) {
-			c.Note("warning: the PGP key " + cli.Printable(key) + " gets a threshold of the shares: its owner alone can unseal and create a root token")
+			c.Note("warning: the PGP key " + cli.Printable(key) + " receives enough shares that its owner alone can unseal and create a root token")
 		}
 	}
 }

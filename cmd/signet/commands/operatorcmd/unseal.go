@@ -28,7 +28,7 @@ another node is down or isn't in the cluster, the command prints a warning.`,
 		Example: "  signet operator unseal\n  signet operator unseal < shares",
 	}
 	reset := cmd.Flags().Bool("reset", false, "discard the shares submitted so far")
-	cli.AcceptVaultFlags(cmd, nil, map[string]string{"migrate": "unseal without it, then run: signet operator migrate-seal"})
+	cli.AcceptVaultFlags(cmd, nil, map[string]string{"migrate": "unseal without this flag, then run: signet operator migrate-seal"})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cfg := client.FromEnvironment()
 		cfg.Timeout = unsealTimeout
@@ -101,7 +101,7 @@ func submitShares(ctx context.Context, cl *client.Client, shares []client.Secret
 		var next wire.SealStatus
 		next, err = untilJudged(ctx, startupWait, share, cl.Sys().Unseal)
 		if cli.CodeOf(err) == wire.ShareRepeated && len(shares) > 1 {
-			note(fmt.Sprintf("share %d of %d on stdin was given before: skipped", i+1, len(shares)))
+			note(fmt.Sprintf("skipped share %d of %d on stdin, because it was already submitted", i+1, len(shares)))
 			next, err = cl.Sys().SealStatus(ctx)
 		}
 		if err != nil {
@@ -125,9 +125,9 @@ func noteStop(ctx context.Context, cl *client.Client, err error, number, of int,
 		note(fmt.Sprintf("unseal stopped at share %d of %d on stdin", number, of))
 		return
 	}
-	note(fmt.Sprintf("share %d of %d on stdin was refused", number, of))
+	note(fmt.Sprintf("share %d of %d on stdin was rejected", number, of))
 	if number < of {
-		note(fmt.Sprintf("unseal stops there and ignored the rest of stdin (%d more): run it again with the shares that are left", of-number))
+		note(fmt.Sprintf("ignored the rest of stdin (%d more): run the command again with the remaining shares", of-number))
 	}
 	if s, err := cl.Sys().SealStatus(ctx); err == nil {
 		note(unsealProgress(s))

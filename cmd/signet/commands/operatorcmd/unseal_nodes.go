@@ -87,7 +87,7 @@ func (n *unsealNode) update(s wire.SealStatus, err error) {
 func (n *unsealNode) submit(ctx context.Context, shares []client.Secret) {
 	s, err := submitShares(ctx, n.cl, shares, func(text string) { n.notes = append(n.notes, text) })
 	if cli.CodeOf(err) == wire.ShareRepeated { // no fault, since other nodes may have lacked it
-		n.notes, err = append(n.notes, "the share was given before: skipped"), nil
+		n.notes, err = append(n.notes, "skipped the share, because it was already submitted"), nil
 	}
 	if n.err = err; s.Type != "" {
 		n.Seal = &s
@@ -147,7 +147,7 @@ func nodesVerdict(c *cli.Env, nodes []*unsealNode, shares int) error {
 		}
 	}
 	if fatal {
-		return cli.WithHints(fmt.Errorf("%d of %d nodes failed", failed, len(nodes)), "the others are not affected; see each node with: signet status")
+		return cli.WithHints(fmt.Errorf("%d of %d nodes failed", failed, len(nodes)), "the other nodes are not affected; check each node with: signet status")
 	}
 	if shares == 0 || nodes[0].Seal.Sealed {
 		sealed = 0 // nothing says "unsealed" yet

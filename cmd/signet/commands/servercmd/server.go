@@ -37,10 +37,10 @@ func (f serverFlags) validate() error {
 	case !f.dev && f.config == "":
 		return cli.UsageError("no configuration", "give --config FILE, or --dev to try things out")
 	case !f.dev && (f.rootToken != "" || f.listen != "" || f.dataDir != ""):
-		return cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "a configured node takes them from its file")
+		return cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "with --config, set the address and the data directory in the configuration file")
 	case f.listen != "" && !config.IsLoopback(f.listen):
 		return cli.UsageError("--listen "+f.listen+" is not a loopback address",
-			"a development node is plaintext and unsealed: use 127.0.0.1 or [::1]")
+			"a development node has no TLS, so it must listen on 127.0.0.1 or [::1]")
 	}
 	return nil
 }
@@ -53,9 +53,9 @@ func acceptVaultFlags(cmd *cobra.Command) {
 		"log-format": "set log_format in the configuration file",
 		"log-file log-rotate-bytes log-rotate-duration log-rotate-max-files": "the server logs to stderr",
 		"dev-tls dev-tls-cert-dir dev-tls-san":                               "a development node serves plaintext; for TLS use --config",
-		"dev-no-store-token":                                                 "leave it out: a development node stores no token",
+		"dev-no-store-token":                                                 "omit the flag: a development node doesn't store its token",
 		"recovery":                                                           "to regain a lost quorum, see: signet operator recover --help",
-		"dev-plugin-dir dev-kv-v1 dev-no-kv dev-ha experiment":               "leave it out: Signet does not have this feature",
+		"dev-plugin-dir dev-kv-v1 dev-no-kv dev-ha experiment":               "omit the flag: Signet does not have this feature",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			refusals[name] = hint

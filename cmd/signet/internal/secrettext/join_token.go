@@ -44,7 +44,7 @@ func ReadJoinToken(name string) (string, error) {
 	}
 	switch {
 	case err != nil || len(secrets) > 1:
-		return "", fmt.Errorf("%s must hold one token, or the whole output of the command that made it", name)
+		return "", fmt.Errorf("%s must contain one join token, or the whole output of the command that created it", name)
 	case len(secrets) == 0:
 		return "", fmt.Errorf("%s %w", name, ErrEmptyFile)
 	}

@@ -53,7 +53,7 @@ func (f pairFiles) stamp() (s pairStamp) {
 func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 	for _, f := range [][2]string{{"tls_key_file", keyFile}, {"tls_cert_file", certFile}} {
 		if strings.Contains(f[1], "-----BEGIN") { // the errors below would print it
-			return nil, fileErrorf(f[0], "want the name of a file, not its PEM text")
+			return nil, fileErrorf(f[0], "must be the name of a file, not its PEM text")
 		}
 	}
 	if info, err := os.Stat(keyFile); err == nil {
@@ -65,7 +65,7 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 	p.loaded = p.stamp()
 	var loaded tls.Config
 	if err := savedtext.AddKeyPair(&loaded, certFile, keyFile); err != nil {
-		return nil, fileErrorf("tls_cert_file", "%s with tls_key_file %s: %v", certFile, keyFile, err)
+		return nil, fileErrorf("tls_cert_file", "can't load %s with tls_key_file %s: %v", certFile, keyFile, err)
 	}
 	p.tls = &loaded.Certificates[0]
 	for _, der := range p.tls.Certificate {
@@ -115,7 +115,7 @@ func checkDates(now time.Time, certs ...*x509.Certificate) error {
 		} else if !now.After(cert.NotAfter) {
 			continue
 		}
-		return fileErrorf("tls_cert_file", "the certificate is valid from %s to %s, and not now: %q %s",
+		return fileErrorf("tls_cert_file", "the certificate is valid only from %s to %s: %q %s",
 			cert.NotBefore.Format(time.DateOnly), cert.NotAfter.Format(time.DateOnly), cert.Subject, why)
 	}
 	return nil

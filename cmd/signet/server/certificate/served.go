@@ -130,7 +130,7 @@ func (s *Served) reloadIfChanged(logger hclog.Logger, now time.Time) {
 	}
 	if err != nil && err.Error() != s.refusal {
 		s.refusal = err.Error()
-		logger.Error("could not reload the certificate; the one in use stays", "error", err)
+		logger.Error("could not reload the certificate; still using the previous one", "error", err)
 	}
 }
 

@@ -27,7 +27,7 @@ func (c *Config) checkAddresses(excused func(bindErr error) bool) error {
 			return addr, nil
 		}
 		if field == "cluster_addr" && (errors.Is(err, syscall.EADDRNOTAVAIL) || errors.As(err, new(*net.DNSError))) {
-			return nil, fieldErrorf(field, `%s is not an address of this machine, or does not resolve; choose one of its own, or keep it for the other nodes and write cluster_address = "0.0.0.0:8201" in the listener`, address)
+			return nil, fieldErrorf(field, `%s is not an address of this machine, or does not resolve; use a local address, or, if other nodes reach this node through NAT, set cluster_address = "0.0.0.0:8201" in the listener`, address)
 		}
 		return nil, fieldErrorf(field, "%s", describeListenError(address, err))
 	}
@@ -42,7 +42,7 @@ func (c *Config) checkAddresses(excused func(bindErr error) bool) error {
 	cluster, clusterErr := try(field, c.clusterListen())
 	everywhere := func(a *net.TCPAddr) bool { return a.IP == nil || a.IP.IsUnspecified() }
 	if api != nil && cluster != nil && api.Port != 0 && api.Port == cluster.Port && (everywhere(api) || everywhere(cluster) || api.IP.Equal(cluster.IP)) {
-		clusterErr = fieldErrorf(field, "port %d is the listener's; the cluster needs a port of its own, such as 8201", api.Port)
+		clusterErr = fieldErrorf(field, "port %d is already used by the API listener; the cluster needs a port of its own, such as 8201", api.Port)
 	}
 	return errors.Join(apiErr, clusterErr)
 }
@@ -89,11 +89,11 @@ func describeListenError(address string, err error) string {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return address + " is in use: another process listens there; stop it or choose another address"
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return address + " is not an address of this machine: choose one of its own, or 0.0.0.0 for all of them"
+		return address + " is not an address of this machine: use a local address, or 0.0.0.0 for all interfaces"
 	case errors.Is(err, syscall.EACCES):
 		return address + ": this user may not open that port; choose one above 1023, or grant CAP_NET_BIND_SERVICE"
 	case errors.As(err, new(*net.DNSError)):
-		return fmt.Sprintf("%s cannot be resolved (%v); write an IP address of this machine, or a name for one", address, err)
+		return fmt.Sprintf("%s cannot be resolved (%v); use an IP address or host name of this machine", address, err)
 	}
 	return err.Error()
 }

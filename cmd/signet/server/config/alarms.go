@@ -38,7 +38,7 @@ func (c *Config) checkAlarms() error {
 			return 0
 		}
 		if *n < 1 {
-			refuse(field, "want a count of at least 1; to turn an alarm off, name it in disable")
+			refuse(field, "must be at least 1; to turn an alarm off, add its name to the disable list")
 		}
 		return *n
 	}
@@ -48,7 +48,7 @@ func (c *Config) checkAlarms() error {
 		SharedTurns: count("shared_turns", a.SharedTurns), Disable: a.Disable,
 	}
 	if a.parsed.SharedTurns > alarm.MaxSharedTurns {
-		refuse("shared_turns", "want a count of at most %d; to turn the alarm off, name refresh_shared in disable", alarm.MaxSharedTurns)
+		refuse("shared_turns", "must be at most %d; to turn the alarm off, add refresh_shared to the disable list", alarm.MaxSharedTurns)
 	}
 	var err error
 	if a.MinFree != "" {

@@ -106,7 +106,7 @@ func parseGroup(text string) (*int, error) {
 	}
 	gid, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
-		return nil, errors.New("is not in /etc/group; use the numeric id for a directory service group")
+		return nil, errors.New("is not in /etc/group; use the numeric ID for a directory service group")
 	}
 	return new(int(gid)), nil
 }

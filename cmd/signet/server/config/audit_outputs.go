@@ -42,11 +42,11 @@ func (c *Config) completeSinks() error {
 				break
 			}
 			if err == nil && s.Collides(other) {
-				err = fieldErrorf("sink", "%q already writes there", other.Name)
+				err = fieldErrorf("sink", "the sink %q already writes to this destination", other.Name)
 			}
 		}
 		if i == maxSinks {
-			err = errors.Join(err, fieldErrorf("sink", "there are %d, at most %d", len(a.Sinks), maxSinks))
+			err = errors.Join(err, fieldErrorf("sink", "there are %d blocks of this type, but at most %d are allowed", len(a.Sinks), maxSinks))
 		}
 		c.warn(withBlockLines(b.Body, s.Warning))
 		a.sinks, found = append(a.sinks, s), append(found, withBlockLines(b.Body, err))
@@ -100,16 +100,16 @@ func (a *auditConfig) completeWitnesses() error {
 		w, err := witness.Configure(b.Name, b.Settings)
 		for _, other := range a.witnesses {
 			if other.Name == w.Name {
-				err = errors.Join(err, fieldErrorf("witness", "two are called %q; give one of them another name", w.Name))
+				err = errors.Join(err, fieldErrorf("witness", "two witnesses are called %q; give one of them another name", w.Name))
 				break
 			}
 			if w.Key != "" && other.Key == w.Key {
-				err = errors.Join(err, fieldErrorf("key", "witness %q has it too, and a witness counts only once", other.Name))
+				err = errors.Join(err, fieldErrorf("key", "witness %q has the same key; each witness needs its own", other.Name))
 				break
 			}
 		}
 		if i == maxWitnesses {
-			err = errors.Join(err, fieldErrorf("witness", "there are %d, at most %d", len(a.Witnesses), maxWitnesses))
+			err = errors.Join(err, fieldErrorf("witness", "there are %d blocks of this type, but at most %d are allowed", len(a.Witnesses), maxWitnesses))
 		}
 		a.witnesses, found = append(a.witnesses, w), append(found, withBlockLines(b.Body, err))
 	}

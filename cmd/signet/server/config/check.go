@@ -67,7 +67,7 @@ func (c *Config) checkMachine(closed bool) error {
 		return c.heldByNode(bindErr)
 	})
 	if othersNode {
-		c.warn(fieldErrorf("data_dir", "is closed to this user, and another user's node may run in it; to check the ports and directories too, run --check as the service's user"))
+		c.warn(fieldErrorf("data_dir", "this user can't access the directory, so the ports and directories weren't checked; run --check as the service's user"))
 		return err
 	}
 	return errors.Join(err, c.checkDirectories())
@@ -115,7 +115,7 @@ func (c *Config) checkLaterFiles() error {
 			if pem, err := savedtext.ReadPEM(at.LeaderCACertFile); err != nil {
 				found = append(found, fieldErrorf("leader_ca_cert_file", "%w", err))
 			} else if !x509.NewCertPool().AppendCertsFromPEM(pem) {
-				found = append(found, fieldErrorf("leader_ca_cert_file", "%s holds no certificate in PEM", at.LeaderCACertFile))
+				found = append(found, fieldErrorf("leader_ca_cert_file", "%s contains no certificate in PEM format", at.LeaderCACertFile))
 			}
 		}
 	}

@@ -71,7 +71,7 @@ func (c *clientsConfig) loadCAs() error {
 		return fieldErrorf("tls_client_ca_file", "%w", err)
 	}
 	if c.cas = x509.NewCertPool(); !c.cas.AppendCertsFromPEM(pem) {
-		return fieldErrorf("tls_client_ca_file", "%s holds no certificate in PEM", c.CAFile)
+		return fieldErrorf("tls_client_ca_file", "%s contains no certificate in PEM format", c.CAFile)
 	}
 	return nil
 }
@@ -95,13 +95,13 @@ func (c *clientsConfig) checkHandshake(plaintext bool) error {
 	case asks && c.DisableCerts != nil && *c.DisableCerts:
 		return fieldErrorf("tls_disable_client_certs", "contradicts the setting that asks for client certificates; remove one of them")
 	case c.RequireCert && plaintext:
-		return fieldErrorf("tls_require_and_verify_client_cert", "the listener serves plaintext; give it tls_cert_file and tls_key_file")
+		return fieldErrorf("tls_require_and_verify_client_cert", "this setting requires TLS; add tls_cert_file and tls_key_file to the listener")
 	case c.RequireCert && c.CAFile == "":
 		return fieldErrorf("tls_require_and_verify_client_cert", "needs tls_client_ca_file, with the CAs of the clients; the system's CAs are not used")
 	case asks && plaintext:
-		c.warn("listener", "serves plaintext, so it cannot ask for client certificates")
+		c.warn("listener", "TLS is disabled, so the listener cannot ask for client certificates")
 	case !c.RequireCert && c.CAFile != "":
-		c.warn("tls_client_ca_file", "has no effect without tls_require_and_verify_client_cert; a certificate login has CAs of its own")
+		c.warn("tls_client_ca_file", "has no effect without tls_require_and_verify_client_cert; the cert auth method uses the CAs in its roles")
 	}
 	return nil
 }
@@ -128,11 +128,11 @@ func (c *clientsConfig) completeForwarded() error {
 	case listed == nil && (c.HopSkips != 0 || c.RejectNotAuthorized || c.RejectNotPresent || c.CertHeader != ""):
 		return fieldErrorf("listener", "the x_forwarded_for settings need %s, with the addresses of the proxies", addrs)
 	case c.HopSkips < 0:
-		return fieldErrorf("x_forwarded_for_hop_skips", "want 0 or more, not %d", c.HopSkips)
+		return fieldErrorf("x_forwarded_for_hop_skips", "must be 0 or more, not %d", c.HopSkips)
 	case c.CertHeader == "" && len(c.CertDecoders) > 0:
 		return fieldErrorf(decoders, "needs %s", header)
 	case c.CertHeader != "" && !headerName.MatchString(c.CertHeader):
-		return fieldErrorf(header, `want the name of a header, such as "X-Client-Cert"`)
+		return fieldErrorf(header, `must be the name of a header, such as "X-Client-Cert"`)
 	case c.CertHeader != "" && len(c.CertDecoders) == 0:
 		return fieldErrorf(header, `needs %s: "URL,DER" for escaped PEM, or "BASE64"`, decoders)
 	}
@@ -153,7 +153,7 @@ func (c *clientsConfig) completeProtocol() (err error) {
 	case c.peers.Protocol == nil:
 		return fieldErrorf(behavior, "needs %s, with the addresses of the proxies", addrs)
 	case c.ProtocolBehavior == "use_always":
-		c.warn(behavior, "only the addresses in %s are believed, so use_always acts as allow_authorized; write that", addrs)
+		c.warn(behavior, "only the addresses in %s are trusted, so use_always acts as allow_authorized; change it to allow_authorized", addrs)
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (c *clientsConfig) parseProxies(field string, list []string) (parsed api.Ne
 		case network.Bits() == 0:
 			c.warn(field, "with %s, everybody who reaches this port can claim any address; list only the proxies", network)
 		case network != network.Masked():
-			c.warn(field, "%s stands for all of %s; for one proxy, write %s", network, network.Masked(), network.Addr())
+			c.warn(field, "%s trusts the whole network %s; for one proxy, write %s", network, network.Masked(), network.Addr())
 		}
 		parsed = append(parsed, network)
 	}

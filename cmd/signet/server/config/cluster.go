@@ -43,7 +43,7 @@ func (c *Config) checkCluster() error {
 			return fieldErrorf("retry_join", "a node that joins others needs a cluster_addr")
 		}
 		if c.Listener.ClusterAddress != "" {
-			return fieldErrorf("cluster_address", "is where the cluster port listens; also write cluster_addr at the top level, the URL at which other nodes reach it")
+			return fieldErrorf("cluster_address", "also requires cluster_addr at the top level, which is the URL at which other nodes reach this node")
 		}
 		return nil
 	}
@@ -85,7 +85,7 @@ func (c *Config) clusterListen() string {
 // checkURL rejects a URL that peers could not use to reach a node.
 func checkURL(field, text string) error {
 	if members.CheckAPIAddress(text) != nil {
-		return fieldErrorf(field, "want a URL of scheme, host and port, such as https://10.0.0.1:8200") // do not quote the value: it may contain a password
+		return fieldErrorf(field, "must be a URL with only a scheme, host, and port, such as https://10.0.0.1:8200") // do not quote the value: it may contain a password
 	}
 	return nil
 }

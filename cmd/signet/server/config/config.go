@@ -146,7 +146,7 @@ func readConfigFile(name string) ([]byte, error) {
 func (c *Config) read() error {
 	text, err := readConfigFile(c.file)
 	if errors.Is(err, syscall.EISDIR) {
-		return fmt.Errorf("configuration: %s is a directory; a node reads one file, so name that, and join several into one", c.file)
+		return fmt.Errorf("configuration: %s is a directory; pass a single file to --config, and merge your files if you have several", c.file)
 	}
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
@@ -201,7 +201,7 @@ func (c *Config) complete() error {
 func (c *Config) checkOpenCeremonies() error {
 	for _, name := range c.OpenCeremonies {
 		if name != "generate-root" && name != "rekey" {
-			return fieldErrorf("enable_unauthenticated_access", `want "generate-root" or "rekey", not %s`, kms.Quote(name))
+			return fieldErrorf("enable_unauthenticated_access", `must be "generate-root" or "rekey", not %s`, kms.Quote(name))
 		}
 	}
 	return nil

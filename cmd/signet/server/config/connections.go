@@ -44,9 +44,9 @@ func (l *Listener) limitConnections(files int) (warning error) {
 func (l *Listener) checkConnections(files int) error {
 	switch {
 	case l.MaxConnections < minConnections:
-		return fieldErrorf("max_connections", "want at least %d, not %d", minConnections, l.MaxConnections)
+		return fieldErrorf("max_connections", "must be at least %d, not %d", minConnections, l.MaxConnections)
 	case l.MaxPerSource < 1 || l.MaxPerSource > l.MaxConnections:
-		return fieldErrorf("max_connections_per_source", "want 1 to %d, which is max_connections, not %d",
+		return fieldErrorf("max_connections_per_source", "must be between 1 and max_connections (%d), not %d",
 			l.MaxConnections, l.MaxPerSource)
 	case l.MaxConnections > defaultConnections:
 		return l.checkFiles(files)
@@ -59,7 +59,7 @@ func (l *Listener) checkFiles(files int) error {
 	if l.MaxConnections <= files-spareFiles {
 		return nil
 	}
-	return fieldErrorf("max_connections", "%d connections need %d open files, and this process may have %d: %s",
+	return fieldErrorf("max_connections", "%d connections need %d open files, but this process may open only %d: %s",
 		l.MaxConnections, l.MaxConnections+spareFiles, files, raiseFileLimit)
 }
 

@@ -48,7 +48,7 @@ func (c *Config) makeDataDir() error {
 // warnAboutDataDir logs a warning if the data directory's mode or owner is probably a mistake.
 func (c *Config) warnAboutDataDir(logger hclog.Logger) {
 	if info, err := os.Stat(c.DataDir); err == nil && info.Mode()&0o006 != 0 {
-		logger.Warn("the data directory is open to other users; run chmod o-rwx on it unless they need it", "data_dir", c.DataDir, "mode", fmt.Sprintf("%04o", info.Mode().Perm()))
+		logger.Warn("other users can access the data directory; run chmod o-rwx on it unless they need access", "data_dir", c.DataDir, "mode", fmt.Sprintf("%04o", info.Mode().Perm()))
 	}
 	if err := c.CheckOwner("signet server"); err != nil {
 		logger.Warn("the node runs as root in another user's data directory", "error", err)
@@ -72,7 +72,7 @@ func (c *Config) CheckOwner(command string) error {
 		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 {
 			return problem.WithHints(fmt.Errorf("%s belongs to user %d, who could not read files that root creates there", dir, owner.Uid),
 				fmt.Sprintf("run it as that user, for instance: setpriv --reuid %d --regid %d --clear-groups %s …", owner.Uid, owner.Gid, command),
-				"if the node itself runs as root, give the directory to root",
+				"if the node itself runs as root, make root the owner of the directory",
 			)
 		}
 	}
@@ -89,7 +89,7 @@ func (c *Config) CheckDataDirEmpty() error {
 	}
 	for _, e := range entries {
 		if path := filepath.Join(c.DataDir, e.Name()); path != store && e.Name() != "lost+found" {
-			return c.withLine(fieldErrorf("data_dir", "%w: there is %s", raftstore.ErrNotEmpty, path))
+			return c.withLine(fieldErrorf("data_dir", "%w: found %s", raftstore.ErrNotEmpty, path))
 		}
 	}
 	if err := raftstore.CheckSeed(store); err != nil {

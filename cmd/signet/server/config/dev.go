@@ -47,7 +47,7 @@ func (c *Config) markDev() error {
 	marker := filepath.Join(c.DataDir, devMarkerFile)
 	_, markerErr := os.Stat(marker)
 	if _, err := os.Stat(filepath.Join(c.DataDir, "raft")); err == nil && errors.Is(markerErr, os.ErrNotExist) {
-		return fmt.Errorf("--data-dir %s holds the data of a configured node; a development node does not open it", c.DataDir)
+		return fmt.Errorf("--data-dir %s contains the data of a production node; start that node with --config, or use another directory for --dev", c.DataDir)
 	}
 	if err := c.makeDataDir(); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (c *Config) markDev() error {
 // unseal share is stored unencrypted.
 func (c *Config) refuseDevData() error {
 	if _, err := os.Stat(filepath.Join(c.DataDir, devMarkerFile)); err == nil {
-		return fmt.Errorf("data_dir %s belongs to a development node, whose share is stored in it; use another directory", c.DataDir)
+		return fmt.Errorf("data_dir %s belongs to a development node, and contains its unseal key share in plaintext; use another directory", c.DataDir)
 	}
 	return nil
 }

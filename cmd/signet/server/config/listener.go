@@ -33,7 +33,7 @@ func (c *Config) checkListener() error {
 	l := c.Listener
 	var found []error
 	if len(c.Listeners) > 1 {
-		found = append(found, fieldErrorf("listener", "there is more than one; a node has one address"))
+		found = append(found, fieldErrorf("listener", "there is more than one listener block, but Signet supports only one"))
 	}
 	if l.Kind != "tcp" {
 		found = append(found, fieldErrorf("listener", "type %q is unknown; use tcp, on a loopback address for local clients", l.Kind))

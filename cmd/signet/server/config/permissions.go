@@ -40,7 +40,7 @@ func canWriteIn(dir string) error {
 			return err
 		}
 		if _, err := os.Lstat(at); err == nil {
-			return fmt.Errorf("%s is a link to nothing; create its target", at)
+			return fmt.Errorf("%s is a broken symbolic link; create its target", at)
 		}
 	}
 }
@@ -92,5 +92,5 @@ func (a account) canOpenAudit(o audit.Options) error {
 	case o.GID == nil || a.uid == 0 || slices.Contains(a.groups, *o.GID) || missing == nil && int(info.Sys().(*syscall.Stat_t).Gid) == *o.GID:
 		return nil
 	}
-	return fieldErrorf("group", "user %d is not a member of group %d, and cannot give it the audit log", a.uid, *o.GID)
+	return fieldErrorf("group", "user %d is not a member of group %d, so it can't assign the audit log to that group", a.uid, *o.GID)
 }

@@ -41,7 +41,7 @@ func (c *Config) Reload(logger hclog.Logger) {
 		err = c.Certificate.Replace(logger, fresh.Listener.TLSCertFile, fresh.Listener.TLSKeyFile, clock.Now())
 	}
 	if err != nil {
-		logger.Error("could not reload the certificate; the one in use stays", "error", fresh.withLine(err))
+		logger.Error("could not reload the certificate; still using the previous one", "error", fresh.withLine(err))
 	} else if fileErr == nil {
 		logger.Info("reloaded the certificate and the log level")
 	}

@@ -66,11 +66,11 @@ func (c *Config) completeSeals() error {
 	}
 	switch others := len(c.Seals) - shamir; {
 	case others > 0 && shamir > 0:
-		found = append(found, fieldErrorf("seal", "shamir cannot be combined with other seals: the shares always work anyway"))
+		found = append(found, fieldErrorf("seal", "shamir cannot be combined with other seals; remove the shamir block, because the shares work without it"))
 	case shamir > 1:
-		found = append(found, fieldErrorf("seal", "there is more than one shamir"))
+		found = append(found, fieldErrorf("seal", "there is more than one shamir block; keep only one"))
 	case others > maxSeals:
-		found = append(found, fieldErrorf("seal", "there are %d, at most %d", others, maxSeals))
+		found = append(found, fieldErrorf("seal", "there are %d seal blocks, but at most %d are allowed", others, maxSeals))
 	}
 	return errors.Join(found...)
 }
@@ -94,11 +94,11 @@ func (c *Config) newSeal(b *sealConfig) (seal.Wrapper, error) {
 	command := b.Wrap != nil || b.Unwrap != nil
 	switch {
 	case b.Kind == seal.TypeShamir && (transit || command || b.Name != "" || b.Timeout != ""):
-		return nil, fieldErrorf("seal", "shamir has no fields")
+		return nil, fieldErrorf("seal", "a shamir block must be empty")
 	case b.Kind == "transit" && command:
-		return nil, blockFieldErrorf("seal", b.Kind, "wrap", "transit runs no commands; use an exec seal")
+		return nil, blockFieldErrorf("seal", b.Kind, "wrap", "a transit seal can't run commands; use an exec seal")
 	case b.Kind == "exec" && transit:
-		return nil, fieldErrorf("seal", "exec only has the fields name, wrap, unwrap and timeout")
+		return nil, fieldErrorf("seal", "an exec seal supports only the fields name, wrap, unwrap, and timeout")
 	}
 	switch b.Kind {
 	case seal.TypeShamir:
@@ -128,7 +128,7 @@ func (c *Config) newTransit(b *sealConfig, timeout time.Duration) (seal.Wrapper,
 	}
 	b.Token = ""
 	if c.isOwnAddress(b.Address) {
-		return nil, blockFieldErrorf("seal", b.Kind, "address", "%s is this node itself, which could then never unseal by itself", b.Address)
+		return nil, blockFieldErrorf("seal", b.Kind, "address", "%s is this node itself, and a sealed node can't decrypt its own root key; use another cluster's address", b.Address)
 	}
 	if !b.DisableRenewal {
 		c.RenewedSeals = append(c.RenewedSeals, t)

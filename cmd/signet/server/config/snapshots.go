@@ -36,7 +36,7 @@ func (c *Config) checkSnapshots() error {
 		s.Keep = 7
 	}
 	if s.Keep < 1 {
-		found = append(found, fieldErrorf("keep", "at least one snapshot is kept, not %d", s.Keep))
+		found = append(found, fieldErrorf("keep", "must be at least 1, not %d", s.Keep))
 	}
 	return errors.Join(found...)
 }

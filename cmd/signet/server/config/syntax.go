@@ -27,10 +27,10 @@ func otherFormat(file string) error {
 	if format == "" {
 		return nil
 	}
-	return &lineError{file, 0, fmt.Errorf(`%s is not read; write the configuration in JSON, or in HCL with lines such as data_dir = "/var/lib/signet"`, format)}
+	return &lineError{file, 0, fmt.Errorf(`%s is not supported; write the configuration in JSON, or in HCL with lines such as data_dir = "/var/lib/signet"`, format)}
 }
 
-const notExpanded = `this is not expanded; write an environment variable in a quoted string, as "${NAME}", without a default or a function`
+const notExpanded = `this placeholder is not expanded; write an environment variable in a quoted string, as "${NAME}", without a default or a function`
 
 var (
 	// placeholder matches what a shell, a template or Vault would replace.

@@ -70,7 +70,7 @@ func (c *Config) warnOfValues(text []byte) {
 			why = "0 means the default, not none or unlimited"
 		case value.Type() != cty.String:
 		case value.AsString() == "":
-			why = "is empty, and counts as left out"
+			why = "is empty, so it is treated as not set"
 		case placeholder.MatchString(value.AsString()):
 			why = notExpanded
 		case strings.TrimSpace(value.AsString()) != value.AsString():
@@ -94,12 +94,12 @@ func (c *Config) withoutEffect() error {
 	found = append(found, l.clientWarnings())
 	add(l.TLSDisable && l.TLSCertFile+l.TLSKeyFile != "", "tls_disable", "the listener serves plaintext, so tls_cert_file and tls_key_file have no effect")
 	if u, err := url.Parse(c.APIAddr); err == nil && u.Host != "" {
-		add(net.ParseIP(u.Hostname()).IsUnspecified(), "api_addr", "nobody can reach a wildcard address; write the one that clients and other nodes use")
+		add(net.ParseIP(u.Hostname()).IsUnspecified(), "api_addr", "clients can't connect to a wildcard address; use the address at which clients and other nodes reach this node")
 		add(net.JoinHostPort(u.Hostname(), portOf(u)) == l.Address && (u.Scheme == "http") != l.TLSDisable,
 			"api_addr", "the listener at this address does not serve %s", u.Scheme)
 	}
 	audit := c.Audit.parsed
-	add(audit.GID != nil && audit.Mode == 0o600, "group", `has no effect with mode "0600"; leave the mode out`)
+	add(audit.GID != nil && audit.Mode == 0o600, "group", `has no effect with mode "0600", which gives the group no access; remove the mode setting`)
 	for _, s := range c.Seals {
 		if strings.HasPrefix(s.Address, "http://") && s.CACert+s.ClientCert+s.ServerName != "" {
 			found = append(found, blockFieldErrorf("seal", s.Kind, "address", "is http, so the seal's tls_ fields have no effect"))
@@ -115,7 +115,7 @@ func (c *Config) withoutEffect() error {
 			{"shared_turns", "refresh_shared", a.SharedTurns != nil}, {"min_free", "disk_low", a.MinFree != ""},
 			{"learn_for", "new_network", a.LearnFor != ""}, {"known_networks", "new_network", a.KnownNetworks != nil},
 		} {
-			add(s.set && slices.Contains(a.Disable, s.alarm), s.field, "has no effect, because %s is in disable", s.alarm)
+			add(s.set && slices.Contains(a.Disable, s.alarm), s.field, "has no effect, because %s is in the disable list", s.alarm)
 		}
 	}
 	return errors.Join(found...)
@@ -136,7 +136,7 @@ func (c *Config) ignoredVariables() error {
 	for _, row := range instead {
 		for _, name := range []string{"VAULT_" + row[0], "SIGNET_" + row[0]} {
 			if os.Getenv(name) != "" && c.variables[name] == "" {
-				found = append(found, fmt.Errorf("%s is not read; use %s", name, row[1]+where))
+				found = append(found, fmt.Errorf("the environment variable %s is ignored; use %s", name, row[1]+where))
 			}
 		}
 	}
