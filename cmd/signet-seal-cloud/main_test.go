@@ -43,11 +43,11 @@ func TestKeyForms(t *testing.T) {
 func TestRefusedKeys(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                                  "AWS, Google or Azure",
-		"awskms://":                         "AWS, Google or Azure",
-		"awskms://id:hidden@alias/a":        "AWS, Google or Azure",
-		"base64key://hidden":                "AWS, Google or Azure",
-		"hashivault://hidden":               "AWS, Google or Azure",
+		"":                                  "must be an AWS KMS",
+		"awskms://":                         "must be an AWS KMS",
+		"awskms://id:hidden@alias/a":        "must be an AWS KMS",
+		"base64key://hidden":                "must be an AWS KMS",
+		"hashivault://hidden":               "must be an AWS KMS",
 		awsKey + "?a=%zz":                   "malformed",
 		googleKey + "/cryptoKeyVersions/1":  "without its version",
 		"https://v.vault.azure.net/keys/k":  "with its version",

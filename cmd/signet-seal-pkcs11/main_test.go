@@ -62,7 +62,7 @@ func TestRefusedCalls(t *testing.T) {
 		{"wrap" + key + "/m --pin-file hidden", "x", "no such file", exitUsage},
 		{"wrap" + key + "m.so --pin-file " + pin, "x", "absolute path", exitUsage},
 		{"wrap" + key + pin + ".so --pin-file " + pin, "x", "no such file", exitUsage},
-		{"wrap" + key + pin + " --pin-file " + pin, "x", "no Cryptoki module", exitUsage},
+		{"wrap" + key + pin + " --pin-file " + pin, "x", "a Cryptoki module", exitUsage},
 		{"unwrap" + key + "/m --pin-file " + pin, "", "empty or too long", exitRejected},
 	} {
 		err := run(strings.Fields(c.args), strings.NewReader(c.stdin), io.Discard)

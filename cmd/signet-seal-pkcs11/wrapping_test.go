@@ -74,7 +74,7 @@ func TestWrapFollowsTheTokensNonceConvention(t *testing.T) {
 		"encrypts with the zero nonce": {requiring(12, invalid, usesNonce), noNonce},
 		"encrypts without a nonce":     {requiring(0, invalid, withoutNonce), noNonce},
 		"rejects every nonce":          {requiring(1, invalid, usesNonce), "does not offer AES-GCM"},
-		"fails for another reason":     {requiring(12, pkcs11.CKR_DEVICE_ERROR, replacesNonce), "does not answer"},
+		"fails for another reason":     {requiring(12, pkcs11.CKR_DEVICE_ERROR, replacesNonce), "is not responding"},
 	} {
 		wrapping, err := wrap(c.token, []byte(secret))
 		if c.refusal != "" {

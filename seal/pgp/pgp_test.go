@@ -96,7 +96,7 @@ func TestBadInput(t *testing.T) {
 	for _, c := range []struct{ name, data, want string }{
 		{"blank", " \r\n", "empty"},
 		{"token", "sgt.hunter2", "@not-an-openpgp-public-key"},
-		{"keybase", "keybase:hunter2", "keybase"},
+		{"keybase", "keybase:hunter2", "Keybase"},
 		{"two blocks", armored + armored, "@several-keys"},
 		{"first line only", armored[:37], "@not-an-openpgp-public-key"},
 		{"half of the armor", armored[:len(armored)/2], "export"},

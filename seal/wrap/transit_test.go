@@ -132,9 +132,9 @@ func TestTransitFailures(t *testing.T) {
 	t.Parallel()
 	nobody := "http://" + daemon.AddressForTest(t)
 	for status, says := range map[int]string{
-		400: "@answers-400-key-does-not-exist", 401: "answers 401", 403: "@answers-403-token-expired",
-		404: "@no-such-engine-or-key", 307: "@redirects", 429: "answers 429", 500: "answers 500", 503: "@it-is-sealed",
-		200: "@without-a-ciphertext", 201: "answers 201",
+		400: "@answers-400-key-does-not-exist", 401: "responded with 401", 403: "@answers-403-token-expired",
+		404: "@no-such-engine-or-key", 307: "@redirects", 429: "responded with 429", 500: "responded with 500", 503: "@it-is-sealed",
+		200: "@without-a-ciphertext", 201: "responded with 201",
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
@@ -161,7 +161,7 @@ func TestTransitFailures(t *testing.T) {
 	}
 	hang := make(chan struct{})
 	for verb, serve := range map[string]http.HandlerFunc{
-		"does not answer within 1s": func(http.ResponseWriter, *http.Request) { <-hang },
+		"did not respond within 1s": func(http.ResponseWriter, *http.Request) { <-hang },
 		"not the JSON": func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, `{"data":{"ciphertext":"%s"}}`, strings.Repeat("x", maxResponse))
 		},

@@ -38,7 +38,9 @@ const (
 func (s *Service) Run(ctx context.Context) {
 	var last scan
 	machine.Parallel(
-		func() { s.repeat(ctx, "rekey cleanup failed: the old shares can still decrypt some of this node's data", s.purge) },
+		func() {
+			s.repeat(ctx, "rekey cleanup failed: the old shares can still decrypt some of this node's data", s.purge)
+		},
 		func() {
 			s.repeat(ctx, "could not re-encrypt all private keys after the rekey", func(ctx context.Context) error { return s.resealIfDue(ctx, &last) })
 		},
@@ -54,7 +56,7 @@ func (s *Service) repeat(ctx context.Context, failure string, step func(context.
 			continue
 		}
 		wait = min(2*wait, maxRetryWait)
-		s.node.Log.Warn(failure, "error", err, "again_in", wait)
+		s.node.Log.Warn(failure, "error", err, "retry_in", wait)
 	}
 }
 

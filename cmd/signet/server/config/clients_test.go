@@ -33,7 +33,7 @@ func TestSettingsForProxiesAndClientCertificates(t *testing.T) {
 
 		{addrs + `"0.0.0.0/0"`, "can claim any address", ""},
 		{behavior + `"allow_authorized";proxy_protocol_authorized_addrs = "::/0"`, "can claim any address", ""},
-		{addrs + `"10.0.0.5/8"`, "stands for all of 10.0.0.0/8", ""},
+		{addrs + `"10.0.0.5/8"`, "trusts the whole network 10.0.0.0/8", ""},
 		{senders + behavior + `"use_always"`, "acts as allow_authorized", ""},
 		{`tls_client_ca_file = "x"`, "has no effect without", ""},
 		{`tls_disable = true;tls_request_client_cert = true`, "cannot ask for client certificates", ""},
@@ -43,7 +43,7 @@ func TestSettingsForProxiesAndClientCertificates(t *testing.T) {
 		{addrs + `"0.0.0.0"`, "", "is not a proxy's IP address"},
 		{`x_forwarded_for_reject_not_present = true`, "", "need x_forwarded_for_authorized_addrs"},
 		{header + `"X-Cert"`, "", "need x_forwarded_for_authorized_addrs"},
-		{listed + `x_forwarded_for_hop_skips = -1`, "", "want 0 or more"},
+		{listed + `x_forwarded_for_hop_skips = -1`, "", "must be 0 or more"},
 		{listed + header + `"X-Cert"`, "", "needs x_forwarded_for_client_cert_header_decoders"},
 		{listed + header + `"X-Cert:"`, "", "the name of a header"},
 		{listed + decoders + `"URL"`, "", "needs x_forwarded_for_client_cert_header"},
@@ -56,8 +56,8 @@ func TestSettingsForProxiesAndClientCertificates(t *testing.T) {
 		{`x_forwarded_for_hop_skip = 1`, "", `Did you mean "x_forwarded_for_hop_skips"?`},
 		{require, "", "needs tls_client_ca_file"},
 		{require + `tls_client_ca_file = "DIR/none"`, "", "no such file"},
-		{require + `tls_client_ca_file = "DIR/signet.hcl"`, "", "holds no certificate"},
-		{require + `tls_disable = true`, "have no effect", "serves plaintext"},
+		{require + `tls_client_ca_file = "DIR/signet.hcl"`, "", "contains no certificate"},
+		{require + `tls_disable = true`, "have no effect", "TLS"},
 	} {
 		warnings, refusals := check(t, t.TempDir(), listenerWith(pair, c.lines))
 		for _, got := range [][2]string{{warnings, c.warning}, {refusals, c.refusal}} {
