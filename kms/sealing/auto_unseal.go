@@ -151,13 +151,12 @@ func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *
 	}
 	rec := s.autoUnsealRecord()
 	rec.Fields = map[string]string{"seal": w.Type(), "name": w.Name()}
-	err := s.open(ctx, opened, rec)
+	err := s.open(ctx, opened, rec, s.log.With("method", "auto", "seal", w.Type(), "name", w.Name()))
 	if s.replica.View() == nil {
 		s.log.Error("the root key was unwrapped, but unsealing failed", "error", err)
 		return err
 	}
 	s.discardShares()
-	s.log.Info("unsealed", "seal", w.Type(), "name", w.Name())
 	if record := s.machine.SealRecord(); s.migrationDue(record) {
 		s.log.Warn("the seal configuration has changed, but the root key hasn't been migrated to it: run 'signet operator migrate-seal'")
 	}

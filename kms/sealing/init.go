@@ -98,6 +98,9 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 		out.Fields["join_token"] = joinToken.ID
 	}
 	s.audit.AppendLate(&out)
+	if err == nil {
+		s.log.Info("cluster initialized", "shares", req.Shares, "threshold", req.Threshold)
+	}
 	return result, err
 }
 

@@ -31,8 +31,9 @@ func (s *Service) snapshotAtStop() {
 	}
 }
 
-// Seal drops every key from memory and stops serving. Requests in flight either complete or have
+// Seal wipes the key buffers and stops serving. Requests in flight either complete or have
 // their results withheld. The caller needs the update and sudo capabilities on sys/seal.
+// Copies of the keys remain until ClearMemory has replaced the process.
 func (s *Service) Seal(c *node.Call) error {
 	a, err := s.node.Admit(c, node.Operation{Name: "sys/seal", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {
@@ -47,12 +48,10 @@ func (s *Service) Seal(c *node.Call) error {
 	cancel()
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	if len(s.cfg.Seals) > 0 {
-		s.autoUnseal.disabled.Store(true) // keep auto-unseal from undoing this seal, even if an attempt is in progress
-		s.autoUnseal.setReason("an operator sealed this node: unseal it with shares, or restart it")
-	}
+	s.KeepSealed()
 	c.ReleaseState()
 	err = s.sealNow()
+	s.log.Info("node sealed", "remote", c.Remote, "request_id", c.RequestID)
 	return errs.First(err, s.node.Record(a, err))
 }
 

@@ -39,6 +39,9 @@ type Service struct {
 	opening    atomic.Bool                    // true while open runs
 	autoUnseal autoUnsealState
 
+	restart    func() error // see RestartWith; may be nil
+	restarting atomic.Bool  // true while the process is being replaced, which would lose a share
+
 	initAttempt atomic.Pointer[string] // random id of the init that is running; nil if none is
 
 	waitingShares atomic.Int32 // requests that wait in awaitSharesRecord

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -51,6 +53,10 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	behind := s.awaitSharesRecord(ctx, share)
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
+	if s.restarting.Load() {
+		s.node.Reject(o, nil, errRestarting)
+		return SealStatus{}, errRestarting
+	}
 	if err := errs.First(behind, s.replica.CheckInitialized()); err != nil {
 		s.node.Reject(o, nil, err)
 		return SealStatus{}, err
@@ -86,7 +92,7 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	}
 	if opened != nil {
 		s.discardShares()
-		err = s.open(ctx, opened, rec)
+		err = s.open(ctx, opened, rec, s.log.With("method", "shares"))
 	}
 	if rec.Outcome == "" { // open has not recorded an unseal
 		s.recordUnseal(rec, err)
@@ -138,7 +144,8 @@ func (s *Service) publishProgress(progress seal.Progress, number int) {
 // open unseals the node, records that as rec, and then waits until the node is serving. The
 // record comes first, so that no key is used under an unseal that a crash could erase from the log.
 // If the log cannot keep the record, the node stays sealed.
-func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Record) error {
+func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Record, logger hclog.Logger) error {
+	began := time.Now()
 	s.opening.Store(true)
 	defer s.opening.Store(false)
 	v, err := s.decrypt(opened)
@@ -153,6 +160,7 @@ func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Reco
 	s.autoUnseal.reason.Store(nil)
 	bar := opened.Barrier()
 	s.keys.Unseal(bar)
+	logger.Info("node unsealed", "duration", time.Since(began).Round(time.Millisecond).String())
 	return s.explainMissedRekey(s.proposer.StartServing(ctx, v, bar))
 }
 

@@ -64,7 +64,7 @@ func TestInitWithAutoUnseal(t *testing.T) {
 	apitest.WantError(t, n.Do("PUT", "sys/init", "", object{"secret_shares": 3, "secret_threshold": 2, "recovery_shares": 3, "recovery_threshold": 2}), 400, "bad_request")
 	apitest.WantError(t, n.Do("PUT", "sys/init", "", object{"recovery_shares": 3, "recovery_threshold": 1}), 400, "bad_request")
 	external.Close()
-	apitest.WantText(t, apitest.WantError(t, n.Do("PUT", "sys/init", "", object{"recovery_shares": 3, "recovery_threshold": 2}), 502, "seal_unavailable"), "answers 503")
+	apitest.WantText(t, apitest.WantError(t, n.Do("PUT", "sys/init", "", object{"recovery_shares": 3, "recovery_threshold": 2}), 502, "seal_unavailable"), "responded with 503")
 	if r := n.Get("sys/init", ""); r.At("initialized") != false {
 		t.Errorf("a cluster was made without its seal: %s", r)
 	}
@@ -91,7 +91,7 @@ func TestTheExternalKMSIsDownAtTheStart(t *testing.T) {
 	if !strings.Contains(n.Log(), "sealed=true") {
 		t.Error("the node did not say that it is sealed")
 	}
-	awaitUnsealError(t, n, external.Proxy.URL+" answers 503: it is sealed, or not ready")
+	awaitUnsealError(t, n, external.Proxy.URL+" responded with 503: it is sealed, or not ready")
 	r := apitest.WantStatus(t, n.Get("sys/metrics", ""), 200)
 	if !strings.Contains(string(r.Body), "signet_seal_unwrap_failures_total ") || strings.Contains(string(r.Body), "signet_seal_unwrap_failures_total 0\n") {
 		t.Errorf("no failures are counted: %s", r.Body)
@@ -109,7 +109,7 @@ func TestTheExternalKMSIsDownAtTheStart(t *testing.T) {
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return true
 	})
-	awaitUnsealError(t, n, "it redirects, which is not followed")
+	awaitUnsealError(t, n, "doesn't follow redirects")
 	external.Intercept(func(w http.ResponseWriter, _ *http.Request) bool { fmt.Fprint(w, "<html>hello"); return true })
 	awaitUnsealError(t, n, "is not the JSON")
 	external.Intercept(nil)
@@ -130,7 +130,7 @@ func TestSharesUnsealWhileTheExternalKMSIsDown(t *testing.T) {
 	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
 	external.Close()
 	n.Restart()
-	awaitUnsealError(t, n, "answers 503")
+	awaitUnsealError(t, n, "responded with 503")
 	apitest.WantStatus(t, n.Share(n.Shares()[2]), 200)
 	st := n.Get("sys/seal-status", "")
 	if fmt.Sprint(st.At("progress")) != "1" || st.At("recovery_seal") != true {
@@ -173,11 +173,11 @@ func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 		n.Unseal()
 	}
 	inline := func(token string) string { return fmt.Sprintf("token = %q", token) }
-	again(external.HCLOf("other", inline(external.SealToken("other"))), "the seal record has no wrapping from this seal")
-	again(external.HCLOf("other", inline(external.SealToken("other")), `name = "transit/unseal"`), "answers 400: the key does not decrypt")
-	again(external.HCLOf("unseal", inline(external.NewToken("default"))), "answers 403: the token has expired, or its policies do not allow update on transit/decrypt/unseal")
-	again(external.HCLOf("unseal", inline("nonsense")), "answers 403")
-	again(external.HCLOf("missing", inline(external.Root()), `name = "transit/unseal"`), "answers 400")
+	again(external.HCLOf("other", inline(external.SealToken("other"))), "hasn't been migrated to this seal")
+	again(external.HCLOf("other", inline(external.SealToken("other")), `name = "transit/unseal"`), "responded with 400: the key does not decrypt")
+	again(external.HCLOf("unseal", inline(external.NewToken("default"))), "responded with 403: the token has expired, or its policies do not allow update on transit/decrypt/unseal")
+	again(external.HCLOf("unseal", inline("nonsense")), "responded with 403")
+	again(external.HCLOf("missing", inline(external.Root()), `name = "transit/unseal"`), "responded with 400")
 	loose := filepath.Join(t.TempDir(), "loose")
 	apitest.NoError(t, os.WriteFile(loose, []byte(external.Token), 0o644))
 	again(external.HCLOf("unseal", fmt.Sprintf("token_file = %q", loose)), "can be read by others (mode 0644)")
@@ -193,7 +193,7 @@ func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 	foreign := external.LastKey()
 	n.SealBy(plain)
 	n.Restart()
-	awaitUnsealError(t, n, "no wrapping from this seal")
+	awaitUnsealError(t, n, "hasn't been migrated to this seal")
 	n.Unseal()
 	apitest.WantStatus(t, n.Post("sys/migrate-seal", n.Root(), nil), 200)
 	external.Watch(n)

@@ -35,7 +35,7 @@ func TestExecSeal(t *testing.T) {
 	}
 	apitest.NoError(t, os.Rename(filepath.Join(dir, "1"), filepath.Join(dir, "away")))
 	n.Restart()
-	awaitUnsealError(t, n, "the exec seal module/1: its unwrap command ended with status 1")
+	awaitUnsealError(t, n, "the exec seal module/1: its unwrap command exited with status 1")
 	if !strings.Contains(n.Log(), "No such file or directory") {
 		t.Error("what the command said is not in the log")
 	}
@@ -58,17 +58,17 @@ func TestExecSealCommandFailures(t *testing.T) {
 	n.TrackSecret("the root key", hex.EncodeToString(rawOf(t, string(kept))))
 	child := filepath.Join(dir, "child")
 	for _, c := range []struct{ name, text, why string }{
-		{"hangs", fmt.Sprintf("sleep 600 & echo $! > %s; wait", child), "did not end within 1s and was stopped"},
-		{"floods", "exec yes", "gave more than 16384 bytes and was stopped"},
+		{"hangs", fmt.Sprintf("sleep 600 & echo $! > %s; wait", child), "did not finish within 1s and was stopped"},
+		{"floods", "exec yes", "printed more than 16384 bytes and was stopped"},
 		{"is silent", "exit 0", "produced no output"},
-		{"fails", "exit 7", "ended with status 7"},
+		{"fails", "exit 7", "exited with status 7"},
 		{"dies", "kill -9 $$", "was killed by a signal"},
 		{"gives something else", "echo hello", "not a Signet root key"},
 		{"gives another key", `head -c 48 /dev/urandom | base64`, "not a Signet root key"},
-		{"tells", fmt.Sprintf("cat %[1]s/1; cat %[1]s/1 >&2; exit 3", dir), "ended with status 3"},
-		{"tells in hex", fmt.Sprintf("base64 -d %[1]s/1 | od -An -tx1 >&2; exit 4", dir), "ended with status 4"},
-		{"traces", fmt.Sprintf("set -x; x=$(cat %[1]s/1); echo $x; exit 5", dir), "ended with status 5"},
-		{"floods stderr", "yes >&2 & sleep 2", "did not end within 1s"},
+		{"tells", fmt.Sprintf("cat %[1]s/1; cat %[1]s/1 >&2; exit 3", dir), "exited with status 3"},
+		{"tells in hex", fmt.Sprintf("base64 -d %[1]s/1 | od -An -tx1 >&2; exit 4", dir), "exited with status 4"},
+		{"traces", fmt.Sprintf("set -x; x=$(cat %[1]s/1); echo $x; exit 5", dir), "exited with status 5"},
+		{"floods stderr", "yes >&2 & sleep 2", "did not finish within 1s"},
 		{"leaves somebody behind", fmt.Sprintf("sleep 600 & echo $! > %s; echo x", child), "left a process behind"},
 	} {
 		n.SealBy(block(fixture.Script(t, "unwrap", c.text)))
@@ -110,7 +110,7 @@ func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 	n.SealBy(fixture.ExecSeal([]string{"/bin/cat"}, []string{"/bin/cat"}))
 	n.Restart()
 	n.Unseal()
-	apitest.WantText(t, apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "in clear")
+	apitest.WantText(t, apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "in plaintext")
 	n.SealBy(fixture.ExecSeal([]string{wrap, "to wrap"}, []string{"/bin/cat"}))
 	n.Restart()
 	n.Unseal()
@@ -134,19 +134,19 @@ func TestSealConfigurationsThatAreRefused(t *testing.T) {
 	}
 	key, token := `key_name = "unseal"`, `token_file = "/x"`
 	for what, c := range map[string]struct{ text, says string }{
-		"no address":          {transit(key, token), "address: want a URL"},
+		"no address":          {transit(key, token), "address: must be a URL"},
 		"no key":              {transit(`address = "https://a"`, token), "key_name"},
 		"a strange key":       {transit(`address = "https://a"`, token, `key_name = "../x"`), "signet.hcl:10: configuration"},
 		"plaintext":           {transit(`address = "http://192.0.2.1"`, key, token), ":8: address: http is for loopback"},
-		"no token":            {transit(`address = "https://a"`, key), "want either token or token_file"},
-		"two tokens":          {transit(`address = "https://a"`, key, token, `token = "x"`), "want either"},
-		"a password":          {transit(`address = "https://u:geheim@a"`, key, token), "want a URL"},
+		"no token":            {transit(`address = "https://a"`, key), "set either token or token_file"},
+		"two tokens":          {transit(`address = "https://a"`, key, token, `token = "x"`), "set either"},
+		"a password":          {transit(`address = "https://u:geheim@a"`, key, token), "must be a URL"},
 		"no CA":               {transit(`address = "https://a"`, key, token, `tls_ca_cert = "/nonexistent"`), "tls_ca_cert"},
 		"half a certificate":  {transit(`address = "https://a"`, key, token, `tls_client_key = "/nonexistent"`), "or neither"},
 		"a bad duration":      {transit(`address = "https://a"`, key, token, `timeout = "soon"`), "timeout"},
-		"a long duration":     {transit(`address = "https://a"`, key, token, `timeout = "2m"`), "1s to 1m"},
+		"a long duration":     {transit(`address = "https://a"`, key, token, `timeout = "2m"`), "1s and 1m"},
 		"an unknown field":    {transit(`address = "https://a"`, key, token, `tls_skip_verify = true`), "tls_skip_verify"},
-		"commands of transit": {transit(`address = "https://a"`, key, token, `wrap = ["/bin/cat"]`), "transit runs no commands"},
+		"commands of transit": {transit(`address = "https://a"`, key, token, `wrap = ["/bin/cat"]`), "can't run commands"},
 		"itself":              {transit(`address = "http://127.0.0.1:18277"`, key, token), "is this node itself"},
 		"itself by localhost": {transit(`address = "http://localhost:18277"`, key, token), "is this node itself"},
 		"itself by api_addr":  {transit(`address = "https://SIGNET.example:443"`, key, token), "is this node itself"},
@@ -154,14 +154,14 @@ func TestSealConfigurationsThatAreRefused(t *testing.T) {
 		"four": {transit(`address = "https://a"`, key, token, `name="a"`) + transit(`address = "https://a"`, key, token, `name="b"`) +
 			transit(`address = "https://a"`, key, token, `name="c"`) + transit(`address = "https://a"`, key, token, `name="d"`), "at most 3"},
 		"beside shamir":       {transit(`address = "https://a"`, key, token) + "seal \"shamir\" {}\n", "shamir cannot be combined with other seals"},
-		"shamir with a field": {"seal \"shamir\" {\n  name = \"x\"\n}\n", "shamir has no fields"},
-		"no commands":         {"seal \"exec\" {}\n", "wrap: want a list"},
+		"shamir with a field": {"seal \"shamir\" {\n  name = \"x\"\n}\n", "must be empty"},
+		"no commands":         {"seal \"exec\" {}\n", "wrap: must be a list"},
 		"a relative command":  {fixture.ExecSeal([]string{"cat"}, []string{"/bin/cat"}), "absolute path"},
 		"a missing command":   {fixture.ExecSeal([]string{"/bin/cat"}, []string{"/nonexistent"}), "unwrap: stat /nonexistent"},
 		"a loose command":     {fixture.ExecSeal([]string{loose}, []string{"/bin/cat"}), "can be written by others"},
 		"a directory":         {fixture.ExecSeal([]string{dir}, []string{"/bin/cat"}), "not an executable file"},
-		"in an open place":    {fixture.ExecSeal([]string{open}, []string{"/bin/cat"}), "anybody can put another command into"},
-		"exec with a token":   {fixture.ExecSeal([]string{"/bin/cat"}, []string{"/bin/cat"}, token), "only has the fields"},
+		"in an open place":    {fixture.ExecSeal([]string{open}, []string{"/bin/cat"}), "any user can replace the command in"},
+		"exec with a token":   {fixture.ExecSeal([]string{"/bin/cat"}, []string{"/bin/cat"}, token), "supports only the fields"},
 	} {
 		out := fixture.RejectedConfig(t, begin+c.text)
 		if c.says == "signet.hcl:10: configuration" {

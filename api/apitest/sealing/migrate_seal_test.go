@@ -45,7 +45,7 @@ func TestMigrations(t *testing.T) {
 	}
 	// The node already uses Shamir, so this migration changes nothing.
 	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 0)
-	apitest.WantText(t, apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 400, "bad_request"), "has no seal, and nothing was changed")
+	apitest.WantText(t, apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 400, "bad_request"), "has no seal block")
 	apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "transit"}), 400, "bad_request")
 	apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "transit", "key": "x"}), 400, "unknown_field")
 	apitest.WantError(t, n.Post("sys/migrate-seal", n.Allow("most", "sys/migrate-seal", "update"), nil), 403, "permission_denied")
@@ -58,7 +58,7 @@ func TestMigrations(t *testing.T) {
 	}
 	n.Unseal()
 	external.Close()
-	apitest.WantText(t, apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "answers 503")
+	apitest.WantText(t, apitest.WantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "responded with 503")
 	external.Intercept(nil)
 	signs()
 	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 1, "transit transit/unseal")

@@ -270,7 +270,7 @@ func TestMistakenCeremonySettingsAreRefused(t *testing.T) {
 	apitest.WantError(t, n.Post("sys/generate-root/attempt", n.Root(), object{"pgp_keys": "x"}), 400, "unknown_field")
 	n.Stop()
 	n.Configure(`enable_unauthenticated_access = ["root"]`)
-	if out := n.StartRefused(); !strings.Contains(out, `want "generate-root" or "rekey"`) {
+	if out := n.StartRefused(); !strings.Contains(out, `must be "generate-root" or "rekey"`) {
 		t.Error(out)
 	}
 }

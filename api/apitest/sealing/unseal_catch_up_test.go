@@ -101,7 +101,7 @@ func TestNodeThatStaysBehindPostponesNewShares(t *testing.T) {
 	c.Settle()
 	voter.Stop()
 	behind.Start()
-	apitest.WantText(t, apitest.WantError(t, behind.Share(voter.Shares()[0]), 503, "no_leader"), "has not caught up")
+	apitest.WantText(t, apitest.WantError(t, behind.Share(voter.Shares()[0]), 503, "no_leader"), "until it has caught up")
 	voter.Start()
 	c.Unseal(voter)
 	c.Unseal(behind)

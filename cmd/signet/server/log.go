@@ -4,7 +4,9 @@ package server
 
 import (
 	"bytes"
+	"crypto/fips140"
 	"io"
+	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -41,13 +43,35 @@ func droppedLinesMetric(queue *logqueue.Queue) prometheus.Collector {
 	}, func() float64 { return float64(queue.Dropped()) })
 }
 
+// logStart logs the node's version, and any warnings about its configuration and its memory protections.
+func logStart(logger hclog.Logger, cfg *config.Config, version string, afterSeal bool, unprotected []string) {
+	fields := []any{"version", version, "pid", os.Getpid(), "data_dir", cfg.DataDir}
+	if fips140.Enabled() {
+		fields = append(fields, "go_fips140", "on")
+	}
+	if afterSeal {
+		logger.Info("node restarted to clear its memory", fields...)
+	} else {
+		logger.Info("node starting", fields...)
+	}
+
+	for _, warning := range unprotected {
+		logger.Warn("a memory protection is unavailable", "what", warning)
+	}
+	logRSA(logger)
+	cfg.LogWarnings(logger)
+}
+
+// logStall is the cause that the node reports while stderr is blocked.
+const logStall = "server_log"
+
 // logStalledAfter is how long a write to stderr may take before the node reports a stall.
 const logStalledAfter = 5 * time.Second
 
 // watchLog makes the node report a blocked stderr, which the log itself can't do. The node stays ready.
 func watchLog(service *kms.Service, queue *logqueue.Queue) {
 	stalled := func() bool { return queue.Pending() >= logStalledAfter }
-	service.Sys.WatchStall("server_log", "the server log is blocked because stderr isn't accepting output", stalled)
+	service.Sys.WatchStall(logStall, "the server log is blocked because stderr isn't accepting output", stalled)
 }
 
 // readyTimeout is how long startup waits for the ready line to be printed.

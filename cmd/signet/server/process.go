@@ -3,29 +3,61 @@
 package server
 
 import (
+	"context"
 	"os"
 	"os/signal"
 	"runtime/debug"
 	"syscall"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/cmd/internal/service"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/rsaimpl"
 )
 
 // catchSignals keeps SIGHUP and SIGPIPE from killing the process, even during startup and shutdown.
-// systemd would not restart a service killed by either signal. The returned channel delivers
+// systemd would not restart a service killed by either signal. The channel delivers
 // SIGHUP, and buffers a signal that arrives during startup.
-func catchSignals() <-chan os.Signal {
+func catchSignals(hangups chan<- os.Signal) {
 	// Use Notify rather than Ignore. Child processes, such as the commands of exec seals, would
 	// inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
-	return hangups
+}
+
+// signalDelay is how long a signal that was already caught gets to cancel a context.
+const signalDelay = 10 * time.Millisecond
+
+// replace executes the next process once the node is closed. It returns nil instead if the node was told to stop.
+func (p *process) replace(ctx context.Context, next *handover) error {
+	p.options.Log.Flush()
+
+	// The exec would discard a caught signal, so from here on these two end the process directly. SIGHUP stays ignored
+	// until the next process catches it.
+	signal.Reset(os.Interrupt, syscall.SIGTERM)
+	signal.Ignore(syscall.SIGHUP)
+	defer catchSignals(p.hangups)
+
+	clock.Sleep(ctx, signalDelay)
+	if ctx.Err() != nil {
+		return nil
+	}
+
+	next.Hangup = len(p.hangups) > 0
+	return next.exec()
+}
+
+// finishRestart releases the handover once the node is listening again.
+func (p *process) finishRestart() {
+	if p.inherited.Hangup {
+		_ = syscall.Kill(os.Getpid(), syscall.SIGHUP)
+	}
+	_ = p.inherited.socket.Close()
+	p.inherited = nil
 }
 
 // reloadOnHangup rotates the audit log at each SIGHUP, and then reloads the configuration

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -45,25 +46,78 @@ type Status struct {
 	RootToken kms.Token // set only at the first start of a development node
 }
 
-// Run runs a node: it loads the configuration and certificate, hardens the process, opens
-// the service, listens, serves, and shuts down.
-func Run(ctx context.Context, o Options) error {
-	hangups := catchSignals()
-	cfg, err := o.Load()
+// Run runs a node until it stops. After an operator's seal, it replaces the process with a new one that has the same
+// arguments, and that must call Run again.
+func Run(ctx context.Context, o Options) (err error) {
+	p := &process{options: o, hangups: make(chan os.Signal, 1), logger: newLogger(&config.Config{}, o.Log)}
+	catchSignals(p.hangups)
+
+	p.inherited, err = receiveHandover()
 	if err != nil {
 		return err
 	}
+	if p.inherited != nil && p.inherited.Rehearsal {
+		return p.inherited.Config.Check()
+	}
+
+	for lastFailure := ""; ; {
+		next, err := p.runNode(ctx)
+		switch {
+		case next != nil:
+			err = p.replace(ctx, next)
+			if err != nil {
+				p.logger.Error("secrets may remain in memory, because the sealed node can't restart", "error", err)
+				p.inherited = next
+				continue
+			}
+		case err != nil && p.inherited != nil && ctx.Err() == nil:
+			// If the process exited, its supervisor would start it again, and auto-unseal would undo the seal.
+			if err.Error() != lastFailure {
+				lastFailure = err.Error()
+				p.logger.Error("can't start again after the seal, retrying", "error", err)
+			}
+			clock.Sleep(ctx, restartRetryInterval)
+			continue
+		case err != nil:
+			return err
+		}
+
+		p.logger.Info("node stopped")
+		return nil
+	}
+}
+
+// process is the state of Run.
+type process struct {
+	options   Options
+	logger    hclog.Logger
+	logged    sync.Once // logs the start, which may take several attempts
+	hangups   chan os.Signal
+	inherited *handover // set while the node is starting again after a seal
+}
+
+// runNode loads the configuration and certificate, hardens the process, opens the service, listens, serves, and
+// shuts down. It returns a handover if it shut down because of a seal.
+func (p *process) runNode(ctx context.Context) (next *handover, err error) {
+	o := p.options
+	afterSeal := p.inherited != nil
+	if afterSeal {
+		o.Load = p.inherited.Config.Load
+	}
+
+	cfg, err := o.Load()
+	if err != nil {
+		return nil, err
+	}
 	defer cfg.Cleanup()
 	if err := cfg.Prepare(); err != nil {
-		return err
+		return nil, err
 	}
 	logger := newLogger(cfg, o.Log)
+	p.logger = logger
 	tuneGC()
-	for _, warning := range harden() {
-		logger.Warn("a memory protection is unavailable", "what", warning)
-	}
-	logRSA(logger)
-	cfg.LogWarnings(logger)
+	unprotected := harden()
+	p.logged.Do(func() { logStart(logger, cfg, o.Version, afterSeal, unprotected) })
 	if cfg.Certificate != nil {
 		defer cfg.Certificate.Watch(logger, clock.Now, certificate.CheckInterval)()
 	}
@@ -72,24 +126,33 @@ func Run(ctx context.Context, o Options) error {
 	settings.Metrics = append(settings.Metrics, droppedLinesMetric(o.Log))
 	service, err := kms.Open(settings)
 	if err != nil {
-		return cfg.OpenError(err)
+		return nil, cfg.OpenError(err)
 	}
 	defer func() {
-		if err := service.Close(); err != nil {
-			logger.Error("could not close cleanly during shutdown; acknowledged writes are on disk", "error", err)
+		if next != nil {
+			closeForRestart(logger, service)
+		} else {
+			closeService(logger, service)
 		}
 	}()
+	if afterSeal {
+		service.Sealing.KeepSealed()
+		awaitSealRecord(ctx, service)
+	}
 	watchLog(service, o.Log)
 	root, err := openDev(ctx, cfg, o.DevRootToken, service, logger)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	var refused atomic.Uint64
-	listener, url, err := listen(cfg, &refused)
+	socket, err := openPort(cfg, p.inherited)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	var refused atomic.Uint64
+	listener, url := listen(cfg, socket, &refused)
+	restart := newRestarter(cfg, logger, service, socket)
+
 	handling := cfg.API()
 	handling.Service, handling.Logger, handling.BuildDate = service, logger, o.BuildDate
 	handling.Listener, handling.RefusedConnections = listener.Addr().(*net.TCPAddr).AddrPort(), refused.Load
@@ -98,11 +161,19 @@ func Run(ctx context.Context, o Options) error {
 	web := trackConnections(server.HTTPServer())
 	served := make(chan error, 1)
 	go func() { served <- web.Serve(listener) }()
-	err = announce(o, logger, Status{
-		URL: url, Sealed: service.Sealing.SealStatus().Sealed, AuditLog: filepath.Join(cfg.Audit.Path, "audit.log"), RootToken: root,
-	})
-	if err != nil {
-		return err
+
+	if afterSeal {
+		p.finishRestart()
+	} else {
+		err = announce(o, logger, Status{
+			URL:       url,
+			Sealed:    service.Sealing.SealStatus().Sealed,
+			AuditLog:  filepath.Join(cfg.Audit.Path, "audit.log"),
+			RootToken: root,
+		})
+		if err != nil {
+			return nil, err
+		}
 	}
 	service.Shipper.Start() // after the ready line, which must be the first on stdout
 	notifySystemd(logger, "READY=1")
@@ -111,48 +182,72 @@ func Run(ctx context.Context, o Options) error {
 	defer stopJoining()
 	go retryJoin(joining, cfg.RetryJoins(), service, logger)
 	defer startAutoUnseal(ctx, cfg, logger, service)()
-	defer reloadOnHangup(hangups, cfg, logger, service)()
-	return waitAndStop(ctx, logger, service, server, web, served)
+	defer reloadOnHangup(p.hangups, cfg, logger, service)()
+	return waitAndStop(ctx, logger, service, server, web, served, restart)
 }
 
-// listen opens the API port, with TLS unless it is disabled. It counts the connections over the limit in refused.
-func listen(cfg *config.Config, refused *atomic.Uint64) (_ net.Listener, url string, _ error) {
-	tcp, err := net.Listen("tcp", cfg.Listener.Address)
-	if err != nil {
-		return nil, "", cfg.ListenError(err)
+func closeService(logger hclog.Logger, service *kms.Service) {
+	if err := service.Close(); err != nil {
+		logger.Error("could not close cleanly during shutdown; acknowledged writes are on disk", "error", err)
 	}
+}
+
+// openPort opens the API port, or takes it over from the previous process.
+func openPort(cfg *config.Config, inherited *handover) (_ *net.TCPListener, err error) {
+	var tcp net.Listener
+	if inherited != nil {
+		tcp, err = net.FileListener(inherited.socket)
+	} else {
+		tcp, err = net.Listen("tcp", cfg.Listener.Address)
+	}
+	if err != nil {
+		return nil, cfg.ListenError(err)
+	}
+	return tcp.(*net.TCPListener), nil
+}
+
+// listen adds the connection limits to the API port, and TLS unless it is disabled. It counts the connections over the
+// limit in refused.
+func listen(cfg *config.Config, tcp net.Listener, refused *atomic.Uint64) (_ net.Listener, url string) {
 	limited := newLimitedListener(tcp, cfg.Listener.MaxConnections, cfg.Listener.MaxPerSource, refused)
 	limited.proxies = cfg.Listener.Proxies()
 	if secure := cfg.TLS(); secure != nil {
-		return tls.NewListener(limited, secure), "https://" + tcp.Addr().String(), nil
+		return tls.NewListener(limited, secure), "https://" + tcp.Addr().String()
 	}
-	return limited, "http://" + tcp.Addr().String(), nil
+	return limited, "http://" + tcp.Addr().String()
 }
 
-// waitAndStop serves until a signal arrives, the listener fails or the service reports a fatal
-// error.
-func waitAndStop(ctx context.Context, logger hclog.Logger, service *kms.Service, server *api.Server, web *http.Server, served <-chan error) error {
+// waitAndStop serves until a signal arrives, the listener fails, the service reports a fatal error, or an operator
+// seals the node. In the last case, it returns a handover.
+func waitAndStop(
+	ctx context.Context, logger hclog.Logger, service *kms.Service,
+	server *api.Server, web *http.Server, served <-chan error, restart *restarter,
+) (*handover, error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fatal := service.Core.Fatal()
 	select {
+	case next := <-restart.requested:
+		restart.closeConnections(server, web)
+		return next, nil
 	case <-ctx.Done():
+		close(restart.released)
 		notifySystemd(logger, "STOPPING=1")
-		logger.Info("stopping: finishing in-flight requests")
+		logger.Debug("stopping: finishing in-flight requests")
 		if err := drain(logger, service, server, web, fatal); err != nil {
-			return fmt.Errorf("the node stopped itself: %w", err)
+			return nil, fmt.Errorf("the node stopped itself: %w", err)
 		}
-		return nil
+		return nil, nil
 	case err := <-served:
 		if errors.Is(err, http.ErrServerClosed) {
-			return nil
+			return nil, nil
 		}
-		return fmt.Errorf("the listener failed: %w", err)
+		return nil, fmt.Errorf("the listener failed: %w", err)
 	case err := <-fatal:
 		// In-memory state can no longer be trusted, so send no more responses. A restart recovers
 		// from disk.
 		logger.Error("this node must stop; start it again to recover", "error", err)
 		_ = web.Close()
-		return fmt.Errorf("the node stopped itself: %w", err)
+		return nil, fmt.Errorf("the node stopped itself: %w", err)
 	}
 }

@@ -50,8 +50,9 @@ func TestHandshakeAsksForCertificatesOnlyIfTold(t *testing.T) {
 		cfg, err := config.Load(file)
 		noErrors(t, err)
 		noErrors(t, cfg.Prepare())
-		l, _, err := listen(cfg, new(atomic.Uint64))
+		socket, err := openPort(cfg, nil)
 		noErrors(t, err)
+		l, _ := listen(cfg, socket, new(atomic.Uint64))
 		for i, cert := range []*tls.Certificate{{}, known.TLS, unknown.TLS} {
 			raw, err := net.Dial("tcp", l.Addr().String())
 			noErrors(t, err)

@@ -3,7 +3,6 @@
 package certificate
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -67,7 +66,12 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 	if err := savedtext.AddKeyPair(&loaded, certFile, keyFile); err != nil {
 		return nil, fileErrorf("tls_cert_file", "can't load %s with tls_key_file %s: %v", certFile, keyFile, err)
 	}
-	p.tls = &loaded.Certificates[0]
+	p.setCertificate(&loaded.Certificates[0])
+	return p, nil
+}
+
+func (p *keyPair) setCertificate(loaded *tls.Certificate) {
+	p.tls = loaded
 	for _, der := range p.tls.Certificate {
 		// crypto/tls has already parsed the leaf. Tolerate other certificates that Go cannot
 		// parse, since clients may accept them.
@@ -75,17 +79,15 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 			p.chain = append(p.chain, cert)
 		}
 	}
-	return p, nil
 }
 
-// checkWhole returns an error if the certificate file is cut off within a certificate. crypto/tls
+// checkWhole returns an error if the certificate file contains a damaged certificate. crypto/tls
 // would serve the chain without it.
 func (p *keyPair) checkWhole() error {
-	text, err := savedtext.ReadPEM(p.certFile)
-	if err == nil && bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----")) > len(p.tls.Certificate) {
-		return fileErrorf("tls_cert_file", "%s has an incomplete certificate", p.certFile)
+	if err := CheckIntact(p.certFile); err != nil {
+		return &FileError{"tls_cert_file", err}
 	}
-	return err
+	return nil
 }
 
 // expiry returns the earliest NotAfter in the chain.

@@ -90,6 +90,9 @@ func (s *Served) Replace(logger hclog.Logger, certFile, keyFile string, now time
 	s.named = files
 	p, err := readKeyPair(files.certFile, files.keyFile)
 	if err == nil {
+		err = p.checkWhole()
+	}
+	if err == nil {
 		err = s.serve(logger, p, now)
 	}
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 // accepts the reason.
 func (c *Config) checkAddresses(excused func(bindErr error) bool) error {
 	try := func(field, address string) (*net.TCPAddr, error) {
-		if address == "" {
+		alreadyOpen := field == "address" && c.inheritsPort
+		if address == "" || alreadyOpen {
 			return nil, nil
 		}
 		addr, err := net.ResolveTCPAddr("tcp", address)

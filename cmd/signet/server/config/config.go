@@ -57,11 +57,14 @@ type Config struct {
 	RenewedSeals []*wrap.Transit     // the seals whose token needs renewing
 
 	file       string          // path of the configuration file; "" for a development node
+	text       []byte          // its content
 	body       *hclsyntax.Body // parsed file; nil if it does not parse
 	variables  variables       // the environment variables that the file uses
 	incomplete bool            // whether some fields could not be decoded
 	warnings   []error         // settings without effect, or with another one than they seem to have
 	wrappers   []seal.Wrapper  // one wrapper per auto-unseal block, in file order
+
+	inheritsPort bool // whether the previous process has left the API port open
 }
 
 // outboundConfig is the outbound block. It concerns the servers that are named through the API, such as
@@ -84,6 +87,7 @@ func (c *Config) Prepare() error {
 	if err := c.collectErrors(nil, errors.Join(c.loadTLS(), c.checkAddresses(c.heldByNode))); err != nil {
 		return err
 	}
+	c.warnOfDamagedCertificates()
 	return c.withLine(c.makeDataDir())
 }
 
@@ -151,6 +155,12 @@ func (c *Config) read() error {
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
+	return c.decode(text)
+}
+
+// decode is like read for the content of the file.
+func (c *Config) decode(text []byte) error {
+	c.text = bytes.Clone(text)
 	if decoded, err := savedtext.Decode(text); err == nil {
 		text = decoded // if decoding fails, the HCL parser reports any invalid bytes outside comments
 	}
@@ -170,7 +180,7 @@ func (c *Config) read() error {
 		syntax, c.incomplete = c.syntaxErrors(text, found), true
 	}
 	c.warnOfValues(text)
-	err = c.collectErrors(syntax, c.complete())
+	err := c.collectErrors(syntax, c.complete())
 	c.warn(c.withoutEffect())
 	if syntax != nil && c.variables.holds("") { // the other checks took the fields without a value for absent
 		c.warnings = nil

@@ -75,6 +75,9 @@ func (c *Config) loadTLS() error {
 	if err := c.Listener.Clients.loadCAs(); err != nil {
 		return c.withLine(err)
 	}
+	if c.Certificate != nil { // from the previous process
+		return nil
+	}
 	var err error
 	c.Certificate, err = certificate.Load(c.Listener.TLSCertFile, c.Listener.TLSKeyFile)
 	return c.withLine(err)

@@ -1,0 +1,70 @@
+//go:build linux || darwin
+
+package config
+
+import (
+	"encoding/hex"
+	"fmt"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/server/certificate"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// Running is the configuration that is in effect, which may differ from the files on disk. A node passes it to its
+// next process after a seal, so that sealing neither applies an unfinished edit nor fails because of one.
+type Running struct {
+	File        string
+	Text        wire.Secret // the content of File when the node started, in hex
+	LogLevel    string
+	Certificate *certificate.Saved // nil without TLS
+}
+
+// Running returns the configuration with the changes that reloads have made to logger and to the certificate.
+func (c *Config) Running(logger hclog.Logger) (r Running, err error) {
+	r = Running{File: c.file, Text: wire.SecretOf(hex.EncodeToString(c.text)), LogLevel: logger.GetLevel().String()}
+	if c.Certificate != nil {
+		r.Certificate, err = c.Certificate.Save()
+	}
+	return r, err
+}
+
+// Load is like the function Load, for a process that inherits the API port.
+func (r Running) Load() (c *Config, err error) {
+	text, err := hex.DecodeString(r.Text.Reveal())
+	if err != nil {
+		return nil, err
+	}
+
+	c = &Config{file: r.File, inheritsPort: true}
+	if err := c.decode(text); err != nil {
+		return nil, err
+	}
+
+	c.LogLevel = r.LogLevel
+	if r.Certificate != nil {
+		c.Certificate, err = r.Certificate.Load()
+	}
+	return c, err
+}
+
+// Check returns an error if the node, which is still running, couldn't start again. It changes nothing.
+func (r Running) Check() error {
+	c, err := r.Load()
+	if err != nil {
+		return err
+	}
+
+	if !raftstore.InUse(c.storeDir()) {
+		return fmt.Errorf("the data directory %s was moved, deleted, or made inaccessible", c.DataDir)
+	}
+	if err := c.loadTLS(); err != nil {
+		return err
+	}
+	if err := c.checkAddresses(c.heldByNode); err != nil {
+		return err
+	}
+	return c.checkDirectories()
+}
