@@ -110,7 +110,7 @@ func (m *ceremony) cancel(ctx context.Context, cancel cancelFunc, s wire.Ceremon
 	if err != nil {
 		return err
 	}
-	return m.c.Print(map[string]bool{"cancelled": true}, cli.Line("cancelled the ceremony started by "+cli.Printable(s.StartedBy)))
+	return m.c.Print(map[string]bool{"cancelled": true}, cli.Line(forStdout(m.c, "cancelled", "canceled")+" the ceremony started by "+cli.Printable(s.StartedBy)))
 }
 
 // statusRows describes a ceremony of either kind.

@@ -39,6 +39,7 @@ func (m *ceremony) collect(ctx context.Context, prompt string, submit func(clien
 			return err
 		}
 		if m.counted = share; s.Complete {
+			noteUnusedShares(m.c.Note, m.input.Unused())
 			return nil
 		}
 		if m.c.Interactive() {

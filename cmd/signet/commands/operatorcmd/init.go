@@ -56,7 +56,7 @@ report that they don't belong to a cluster.`,
 		if err != nil {
 			return err
 		}
-		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(w, out, req) },
+		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(c, w, out, req) },
 			"without the shares, nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
 		if out.JoinToken.Reveal() != "" {
 			return err
@@ -111,12 +111,12 @@ func initialize(ctx context.Context, cl *client.Client, req wire.InitRequest) (*
 	return cl.Sys().InitWith(ctx, req)
 }
 
-func initTable(w io.Writer, out *wire.InitResponse, req wire.InitRequest) error {
-	label, shares, inBase64, advice := "share", out.Keys, out.KeysBase64, unsealAdvice
+func initTable(c *cli.Env, w io.Writer, out *wire.InitResponse, req wire.InitRequest) error {
+	label, shares, inBase64, advice := "share", out.Keys, out.KeysBase64, forStdout(c, unsealAdvice, unsealAdviceAtTerminal)
 	if len(out.RecoveryKeys) > 0 {
-		label, shares, inBase64, advice = "recovery share", out.RecoveryKeys, out.RecoveryKeysBase64, recoveryAdvice
+		label, shares, inBase64, advice = "recovery share", out.RecoveryKeys, out.RecoveryKeysBase64, forStdout(c, recoveryAdvice, recoveryAdviceAtTerminal)
 	}
-	advice = fmt.Sprintf(advice, req.SecretThreshold.Value, len(shares)) + rootTokenAdvice
+	advice = fmt.Sprintf(advice, req.SecretThreshold.Value, len(shares)) + forStdout(c, rootTokenAdvice, rootTokenAdviceAtTerminal)
 	if len(req.PGPKeys) > 0 {
 		label, shares = "encrypted "+label, inBase64
 	}
@@ -131,7 +131,7 @@ func initTable(w io.Writer, out *wire.InitResponse, req wire.InitRequest) error 
 		return err
 	}
 	if token := out.JoinToken.Reveal(); token != "" {
-		advice = "join token: " + cli.Printable(token) + "\n" + advice + joinTokenAdvice
+		advice = "join token: " + cli.Printable(token) + "\n" + advice + forStdout(c, joinTokenAdvice, joinTokenAdviceAtTerminal)
 	}
 	_, err := fmt.Fprintf(w, "\n%s: %s\n%s", tokenLabel, cli.Printable(out.RootToken.Reveal()), advice)
 	return err
@@ -164,5 +164,35 @@ offline. If it is lost, the shares create another: signet operator generate-root
 	joinTokenAdvice = `
 Put the join token, and nothing else of this, into the join_token_file of every node.
 They join once this server is unsealed, and again after the loss of a disk.
+`
+
+	unsealAdviceAtTerminal = `
+Save the shares and the root token now, because Signet can't show them again.
+Give each share to a different person to store offline. After each start, unseal
+the server by running this command with any %[1]d of the %[2]d shares:
+
+  signet operator unseal
+
+If fewer than %[1]d of the shares remain, you permanently lose the server's data.
+`
+	recoveryAdviceAtTerminal = `
+Save the recovery shares and the root token now, because Signet can't show them
+again. Give each share to a different person to store offline.
+
+The server unseals automatically. If its KMS or HSM is unavailable, unseal it by
+running this command with any %[1]d of the %[2]d recovery shares:
+
+  signet operator unseal
+
+If you lose the auto-unseal key and fewer than %[1]d of the shares remain, you
+permanently lose the server's data.
+`
+	rootTokenAdviceAtTerminal = `
+The root token has full access. Store it offline, and use tokens with narrower
+policies for daily work. If you lose it, run: signet operator generate-root
+`
+	joinTokenAdviceAtTerminal = `
+Save only the join token in the join_token_file of every node. The nodes use it
+to join once this server is unsealed, and to rejoin after they lose a disk.
 `
 )

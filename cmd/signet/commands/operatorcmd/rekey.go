@@ -17,6 +17,7 @@ type rekeyFlags struct {
 	shares, threshold int
 	verify, noVerify  bool
 	pgpKeys           []string // the keys in the files of --pgp-keys
+	confirm           *cli.Confirmer
 }
 
 func newRekeyCommand(c *cli.Env) *cobra.Command {
@@ -37,7 +38,7 @@ receives all of the new shares, so encrypt them with --pgp-keys.
 Exits with 4 if shares were accepted but the new shares aren't in effect yet.`,
 		Example: "  signet operator rekey --shares 5 --threshold 3\n  (set -C; signet operator rekey < old-shares > new-shares)\n  signet operator rekey --verify < new-shares",
 	}
-	var f rekeyFlags
+	f := rekeyFlags{confirm: cli.NewConfirmer(c, cmd)}
 	f.register(cmd)
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if err := f.complete(cmd); err != nil {
@@ -116,6 +117,9 @@ func (m rekeyCeremony) run(ctx context.Context, cmd *cobra.Command, f rekeyFlags
 	case f.status:
 		return m.printStatus(quick, s)
 	case f.cancel:
+		if err := f.confirm.Ask(ctx, "cancel", func() string { return rekeyCancelEffect(s) }); err != nil {
+			return err
+		}
 		if err = m.cancel(ctx, m.api.Cancel, s.CeremonyStatus, f.nonce); err == nil && s.Complete {
 			m.c.Note("destroy the new shares of the canceled rekey, but first check that an old share is still valid: signet operator verify-share")
 		} else if err == nil && !s.Started {
@@ -138,5 +142,25 @@ func (m rekeyCeremony) run(ctx context.Context, cmd *cobra.Command, f rekeyFlags
 		return err
 	}
 	warnAboutSplit(m.c, cmd, int(req.SecretShares.Value), int(req.SecretThreshold.Value), req.PGPKeys)
+	if err := f.confirm.Ask(ctx, "rekey", f.effect); err != nil {
+		return err
+	}
 	return m.start(ctx, req, f.init)
+}
+
+// effect says what a rekey destroys.
+func (f *rekeyFlags) effect() string {
+	const effect = "this permanently replaces all unseal key shares: the old ones stop unsealing the cluster "
+	if f.noVerify {
+		return effect + "as soon as the new ones are printed, so you lose its data if you don't save them"
+	}
+	return effect + "once you have verified the new ones"
+}
+
+// rekeyCancelEffect says what canceling a rekey destroys, or returns "" if it has no new shares yet.
+func rekeyCancelEffect(s wire.RekeyStatus) string {
+	if !s.Complete {
+		return ""
+	}
+	return "this permanently invalidates the new shares that were already handed out; make sure that you still have the old ones"
 }

@@ -24,7 +24,8 @@ If SIGNET_ADDR has several addresses, the command sends the shares to every
 sealed node, and prints one line for each node. It exits with 1 if the first
 node fails or any node rejects a share. It exits with 3 if you submitted several
 shares and they unsealed the first node, but another node is still sealed. If
-another node is down or isn't in the cluster, the command prints a warning.`,
+another node is down, the command prints a warning. It skips nodes that haven't
+joined the cluster yet.`,
 		Example: "  signet operator unseal\n  signet operator unseal < shares",
 	}
 	reset := cmd.Flags().Bool("reset", false, "discard the shares submitted so far")
@@ -54,7 +55,7 @@ another node is down or isn't in the cluster, the command prints a warning.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(s, cli.Line(unsealProgress(s)))
+		return c.Print(s, cli.Line(unsealResult(c, s)))
 	})
 }
 
@@ -109,6 +110,7 @@ func submitShares(ctx context.Context, cl *client.Client, shares []client.Secret
 			return s, err
 		}
 		if s = next; !s.Sealed {
+			noteUnusedShares(note, len(shares)-i-1)
 			break
 		}
 	}
@@ -155,17 +157,25 @@ server. The share doesn't count toward unsealing.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(out, cli.Line(fmt.Sprintf("good: share %d of generation %d", out.Index, out.Generation)))
+		which := fmt.Sprintf("share %d of generation %d", out.Index, out.Generation)
+		return c.Print(out, cli.Line(forStdout(c, "good: "+which, which+" is valid")))
 	})
 }
 
 func newSealCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "seal", Short: "seal the server, which removes all keys from its memory", Args: cli.ExactArgs(),
-		Long: `Seals the server. It removes all keys from memory, and rejects requests until
-you unseal it. The command seals only the node at the first address in
-SIGNET_ADDR. The other nodes of the cluster keep handling requests until you
-seal each of them.`,
+		Use: "seal", Short: "seal a node, so that its keys can't be used", Args: cli.ExactArgs(),
+		Long: `Seals the node at the first address in SIGNET_ADDR. The node rejects requests
+until you unseal it. The other nodes of the cluster keep handling requests until
+you seal each of them.
+
+On Linux, the node then restarts in place to remove keys, shares, and tokens
+from its memory. It stays sealed, even with auto-unseal. If it can't restart,
+the command prints a warning, and those secrets may remain until you restart the
+node yourself. A development node never restarts.
+
+A sealed node still has its TLS keys, its auto-unseal credentials, and any
+tokens that clients keep sending to it. See docs/threat-model.md#keys-in-memory.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -175,7 +185,13 @@ seal each of them.`,
 		if err := cl.Sys().Seal(ctx); err != nil {
 			return err
 		}
-		return c.Print(map[string]bool{"sealed": true}, cli.Line("sealed"+targetSuffix()+otherNodesNote()))
+
+		// Only the new process can respond, so a script that seals each node in turn restarts one at a time.
+		if _, err := cl.Sys().SealStatus(ctx); err != nil {
+			c.Note("warning: the node is sealed, but hasn't responded since; check its server log: " +
+				cli.Printable(err.Error()))
+		}
+		return c.Print(map[string]bool{"sealed": true}, cli.Line("sealed"+targetSuffix()+otherNodesNote(c)))
 	})
 }
 
@@ -188,10 +204,12 @@ func targetSuffix() string {
 	return ""
 }
 
-func otherNodesNote() string {
+func otherNodesNote(c *cli.Env) string {
 	nodes := client.FromEnvironment().Addresses
 	if len(nodes) < 2 {
 		return ""
 	}
-	return "; the other nodes go on: seal each with SIGNET_ADDR set to its address alone (" + cli.Printable(strings.Join(nodes[1:], ", ")) + ")"
+	advice := forStdout(c, "; the other nodes go on: seal each with SIGNET_ADDR set to its address alone",
+		"\nthis command didn't seal the other nodes; run it again with SIGNET_ADDR set to each one")
+	return advice + " (" + cli.Printable(strings.Join(nodes[1:], ", ")) + ")"
 }

@@ -84,6 +84,9 @@ func (n *unsealNode) update(s wire.SealStatus, err error) {
 	}
 }
 
+// notJoined reports whether the node has yet to join, which it can do only after another node is unsealed.
+func (n *unsealNode) notJoined() bool { return cli.CodeOf(n.err) == wire.NotInitialized }
+
 func (n *unsealNode) submit(ctx context.Context, shares []client.Secret) {
 	s, err := submitShares(ctx, n.cl, shares, func(text string) { n.notes = append(n.notes, text) })
 	if cli.CodeOf(err) == wire.ShareRepeated { // no fault, since other nodes may have lacked it
@@ -121,13 +124,17 @@ func printNodes(c *cli.Env, nodes []*unsealNode) error {
 		switch {
 		case n.err != nil:
 			n.Error = describeFailure(n.err)
-			lines = append(lines, "failed: "+n.Address+": "+n.Error)
+			label := "failed: "
+			if n != nodes[0] && n.notJoined() {
+				label = forStdout(c, label, "skipped: ")
+			}
+			lines = append(lines, label+n.Address+": "+n.Error)
 		case n.WasUnsealed:
-			lines = append(lines, unsealProgress(*n.Seal)+": "+n.Address+" (it was already)")
+			lines = append(lines, unsealResult(c, *n.Seal)+": "+n.Address+forStdout(c, " (it was already)", " (no shares needed)"))
 		case n.Seal.Sealed:
-			lines = append(lines, unsealProgress(*n.Seal)+": "+n.Address+" (still sealed)")
+			lines = append(lines, unsealResult(c, *n.Seal)+": "+n.Address+" (still sealed)")
 		default:
-			lines = append(lines, unsealProgress(*n.Seal)+": "+n.Address)
+			lines = append(lines, unsealResult(c, *n.Seal)+": "+n.Address)
 		}
 	}
 	return c.Print(unsealReport{nodes[0].Seal, nodes}, cli.Lines(lines))
@@ -135,11 +142,14 @@ func printNodes(c *cli.Env, nodes []*unsealNode) error {
 
 // nodesVerdict returns the error that sets the exit code. Scripts unseal the first node while the others
 // are down or have yet to join, and give one share at a time. So of the others, only one that has
-// judged the shares can fail the command. The rest get a warning.
+// judged the shares can fail the command. One that is down gets a warning.
 func nodesVerdict(c *cli.Env, nodes []*unsealNode, shares int) error {
-	var failed, sealed int
+	var failed, notJoined, sealed int
 	fatal := nodes[0].err != nil
 	for _, n := range nodes {
+		if n.notJoined() {
+			notJoined++
+		}
 		if n.err != nil {
 			failed, fatal = failed+1, fatal || shareFault(n.err) != ""
 		} else if n.Seal.Sealed {
@@ -152,8 +162,16 @@ func nodesVerdict(c *cli.Env, nodes []*unsealNode, shares int) error {
 	if shares == 0 || nodes[0].Seal.Sealed {
 		sealed = 0 // nothing says "unsealed" yet
 	}
-	if failed+sealed > 0 {
-		c.Note(fmt.Sprintf("warning: %d of %d nodes failed or are still sealed; see each node with: signet status", failed+sealed, len(nodes)))
+	if failed > notJoined {
+		c.Note(fmt.Sprintf("warning: the request failed on %d of %d nodes; check each node with: signet status",
+			failed-notJoined, len(nodes)))
+	}
+	if notJoined > 0 && !nodes[0].Seal.Sealed {
+		c.Note(fmt.Sprintf("run this command again after the remaining nodes (%d) have joined the cluster", notJoined))
+	}
+	if sealed > 0 {
+		c.Note(fmt.Sprintf("more shares are needed on %d of %d nodes; run this command again with another share",
+			sealed, len(nodes)))
 	}
 	if sealed > 0 && shares > 1 {
 		return cli.ErrSealedShown

@@ -94,7 +94,7 @@ Once it is listening, the node prints one line on stdout: signet ready addr=… 
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.check {
-				return checkConfig(f, cmd.OutOrStdout(), cmd.ErrOrStderr())
+				return checkConfig(c, f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
 
 			// The final error goes through the queue too, so that it follows the log and can't block the exit.
@@ -155,7 +155,7 @@ func printReady(f serverFlags, node server.Status, stdout, stderr io.Writer) err
 }
 
 const devInstructions = `
-This is a development node: plaintext, unsealed, not for real keys.
+This is a development node. It is unsealed and has no TLS, so don't use it for real keys.
 
   export SIGNET_ADDR=%[1]s
 %[2]s  signet status
@@ -166,7 +166,7 @@ audit log: %[3]s
 `
 
 // checkConfig implements signet server --check.
-func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
+func checkConfig(c *cli.Env, f serverFlags, stdout, stderr io.Writer) error {
 	if f.dev || f.config == "" {
 		return cli.UsageError("--check needs a configuration", "pass --config FILE")
 	}
@@ -180,6 +180,10 @@ func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(stdout, "%s: no mistakes\n", cli.Printable(savedtext.ExpandHome(f.config)))
+	format := "%s: no mistakes\n" // scripts depend on this text
+	if c.ToTerminal() {
+		format = "%s is valid\n"
+	}
+	_, err = fmt.Fprintf(stdout, format, cli.Printable(savedtext.ExpandHome(f.config)))
 	return err
 }

@@ -19,6 +19,9 @@ var (
 	comment   = regexp.MustCompile(`^\s*#.*|\s#\s.*`)
 	shareLike = regexp.MustCompile(`\b(?:01[0-9a-fA-F]{94}|A[Q-Za-f][A-Za-z0-9+/]{62})(?:[\s"',\x60]|$)`)
 	longWord  = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
+	// damagedShare matches the numbered label of a share, or the first half of one.
+	damagedShare = regexp.MustCompile(`^\W*(?i:(?:recovery )?share|(?:unseal|recovery) key) ?\d+ ?:|` +
+		`(?:^|[\s:="'])(?:01[0-9a-fA-F]{46}|A[Q-Za-f][A-Za-z0-9+/]{30})`)
 )
 
 // Line is a line of stdin, or one secret of a JSON value on stdin.
@@ -126,8 +129,10 @@ func (l Line) Secret(kind string, labeled bool) (secret string, ok bool) {
 	return Parse(kind, l.Text), true
 }
 
-// LooksLikeShare reports whether the line has a word in the form of an unseal key share.
-func (l Line) LooksLikeShare() bool { return shareLike.MatchString(l.Text) }
+// LooksLikeShare reports whether the line seems to contain an unseal key share, even a damaged one.
+func (l Line) LooksLikeShare() bool {
+	return shareLike.MatchString(l.Text) || damagedShare.MatchString(l.Text)
+}
 
 // IsJSON reports whether text begins like a JSON object or array.
 func IsJSON(text string) bool { return jsonStart.MatchString(text) }
