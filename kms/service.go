@@ -134,7 +134,12 @@ func (s *Service) Close() error {
 	s.Cosign.Final()
 	s.Core.Stop()
 	s.Sealing.Close()
-	s.Core.Audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})
+	s.Core.Audit.AppendLate(&audit.Record{
+		Type:      audit.TypeNode,
+		Operation: "node/stop",
+		Outcome:   audit.OutcomeOK,
+		Fields:    s.Sealing.StopFields(),
+	})
 	err := s.Core.Store.Close()
 	s.Mounts.Close()
 	s.Shipper.Close()

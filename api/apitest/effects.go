@@ -106,6 +106,7 @@ func (e *Effect) recordedIn(recs []audit.Parsed) bool {
 func openIntents(recs []audit.Parsed, lives []bool) []string {
 	open := map[string]string{} // request ID and proposal ID of an unfinished write → operation name
 	life := -1
+	restarting := false // the node has stopped because of a seal, and will open the log again by itself
 	var out []string
 	settle := func() {
 		if life >= 0 && life < len(lives) && lives[life] {
@@ -119,6 +120,11 @@ func openIntents(recs []audit.Parsed, lives []bool) []string {
 	for _, r := range recs {
 		id := r.RequestID + " " + r.Proposal
 		switch {
+		case r.Operation == "node/stop":
+			restarting = r.Fields["reason"] == "seal"
+		case r.Operation == "audit/open" && restarting:
+			settle()
+			restarting = false
 		case r.Operation == "audit/open":
 			settle()
 			life++

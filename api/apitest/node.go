@@ -96,7 +96,7 @@ func newNode(t testing.TB, opts []Option) *Node {
 	if n.o.clocked {
 		n.SetClock(0)
 	}
-	n.httpClient = httpClient{t: t, baseURL: n.url, observe: n.register}
+	n.httpClient = httpClient{t: t, baseURL: n.url, observe: n.afterResponse}
 	n.http = &http.Client{
 		Transport:     n.Transport(),
 		Timeout:       2 * time.Minute,
@@ -104,6 +104,18 @@ func newNode(t testing.TB, opts []Option) *Node {
 	}
 	t.Cleanup(n.finish)
 	return n
+}
+
+// afterResponse records a response. After a seal, it waits for the node to restart, as the CLI does, so that a test's
+// next signal reaches the new process.
+func (n *Node) afterResponse(method, path string, r Reply) {
+	n.register(method, path, r)
+
+	if strings.HasSuffix(path, "sys/seal") && r.Status == http.StatusNoContent {
+		if status, err := n.http.Get(n.url() + "/v1/sys/seal-status"); err == nil {
+			_ = status.Body.Close()
+		}
+	}
 }
 
 // Transport returns a new transport to the node. Its requests bypass Send, so CheckAll does not

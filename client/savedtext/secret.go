@@ -13,6 +13,8 @@ var (
 	label      = regexp.MustCompile(`^(?:[A-Za-z][A-Za-z0-9 _-]*?(?::[ \t]+|[ \t]+=[ \t]+|\t+|[ \t]{2,})|"[\w -]+"[ \t]*:[ \t]*)`)
 	assignment = regexp.MustCompile(`^(?:export[ \t]+|set[ \t]+|\$[Ee]nv:)?(?:SIGNET|VAULT|BAO)_[A-Z_]+(?:[ \t]+=[ \t]*|=)`)
 	bearer     = regexp.MustCompile(`^(?i:bearer)[ \t]+`)
+	// shareFirst matches a share in base64 that has more text after it, and would otherwise pass for a label.
+	shareFirst = regexp.MustCompile(`A[Q-Za-f][A-Za-z0-9]{62}[ \t]`)
 	// after matches the comma that follows a string in JSON, and a line break that echo left escaped.
 	after = regexp.MustCompile(`(["'])[,;]$|(?:\\r)?\\n$`)
 )
@@ -151,7 +153,7 @@ func Labelled(text, suffix string) []string {
 // splitLabel splits a line into its label, which may be empty, and the secret.
 func splitLabel(line string) (name, secret string) {
 	secret = strings.TrimSpace(plainPasted(line))
-	if strings.ContainsAny(secret, "\r\n") {
+	if strings.ContainsAny(secret, "\r\n") || shareFirst.MatchString(label.FindString(secret)) {
 		return "", secret
 	}
 	for _, before := range []*regexp.Regexp{assignment, label} {

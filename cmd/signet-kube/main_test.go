@@ -97,7 +97,7 @@ func TestLoginSettings(t *testing.T) {
 	}
 	for _, saved := range []string{"", id + "\n" + id + "\n", `{"other":"x"}`} {
 		r.write("secret-id", saved)
-		r.wantExit(1, "must hold one secret_id", "--check")
+		r.wantExit(1, "must contain one secret_id", "--check")
 	}
 	r.write("secret-id", id)
 	if out := r.wantExit(1, "cannot open the file with the secret_id", "--check", "--secret-id-file="+id); strings.Contains(out, id) {
@@ -151,7 +151,7 @@ func TestTheLoginIsRepeated(t *testing.T) {
 
 	// A file that cannot be used is named, at first in the log.
 	r.eventually(func() error {
-		if !strings.Contains(r.log.String(), "the former ids stay in use: cannot open the file with the secret_id") {
+		if !strings.Contains(r.log.String(), "still using the previous role ID and secret ID: cannot open the file with the secret_id") {
 			return errors.New("the log lacks a warning")
 		}
 		return nil
@@ -184,8 +184,8 @@ func TestSocketsAreTheOwnersAlone(t *testing.T) {
 		}
 	}
 	elsewhere := "--listen=" + daemon.AddressForTest(t)
-	r.wantExit(1, "--socket-dir run: another signet-kube uses it", elsewhere)
-	r.wantExit(1, "--state-dir state: another signet-kube uses it", elsewhere, "--socket-dir=run2")
+	r.wantExit(1, "--socket-dir run: another signet-kube uses this directory", elsewhere)
+	r.wantExit(1, "--state-dir state: another signet-kube uses this directory", elsewhere, "--socket-dir=run2")
 	r.wantExit(1, "--listen: ", "--socket-dir=run2", "--state-dir=state2")
 	r.wantSignature("ES256", 0, 1)
 
@@ -198,8 +198,8 @@ func TestSocketsAreTheOwnersAlone(t *testing.T) {
 	must(t, os.Mkdir(r.path("run", secretsSocket), 0o700))
 	r.wantExit(1, "is not a socket")
 	must(t, os.Chmod(r.path("run"), 0o777))
-	r.wantExit(1, "other users can write it")
+	r.wantExit(1, "other users can write to the directory")
 	if os.Chown(r.path("run"), 65532, -1) == nil {
-		r.wantExit(1, "it belongs to user 65532")
+		r.wantExit(1, "belongs to user 65532")
 	}
 }

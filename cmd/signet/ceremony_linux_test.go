@@ -147,7 +147,7 @@ func ceremoniesAtTerminal(t *testing.T, address string, shares []string) {
 		answer(d, shares[0])
 		d.expect("(not shown): ")
 		_ = d.cmd.Process.Signal(os.Interrupt)
-		d.finish("the ceremony is cancelled", 1)
+		d.finish("the ceremony was canceled", 1)
 	}
 	d := startOperator(t, address, stdin, "rekey")
 	answer(d, shares[0], "mistyped", shares[1])

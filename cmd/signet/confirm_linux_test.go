@@ -84,6 +84,12 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		}
 	}
 
+	if screen := signet("operator rekey --no-verify", "no", typedIn, cli.ExitUsage); !strings.Contains(screen, "permanently") {
+		t.Errorf("a rekey doesn't say what it replaces: %s", screen)
+	}
+	signet("operator rekey --init", "rekey", typedIn, 0)
+	signet("operator rekey --cancel", "no", typedIn, 0) // there are no new shares to lose yet
+
 	provider := mockissuer.StartPlain(t)
 	as := func(name string) string {
 		jwt := provider.Token(mockissuer.Claims{"sub": name, "ref": "b"})

@@ -34,7 +34,9 @@ func main() {
 // run executes one command line and returns the exit code.
 func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	c := &cli.Env{Stdin: stdin, Stdout: stdout, Stderr: stderr}
-	return c.Execute(newRootCommand(c), args)
+	root := newRootCommand(c)
+	explainFIPSOnly(root)
+	return c.Execute(root, args)
 }
 
 // Command groups in the help output.

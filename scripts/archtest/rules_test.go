@@ -71,6 +71,7 @@ var restricted = []struct {
 			`|^client/mldsakey\.\w*Private`,
 		[]string{
 			"kms/internal/keyring/",
+			"cmd/signet/server/certificate/saved.go",                                // passes the TLS key on after a seal
 			"kms/internal/clusterca/",                                               // handles the key of the cluster CA
 			"kms/internal/credential/grant_token.go",                                // seals refresh tokens with Tink's AES-SIV
 			"kms/internal/credential/opaque_token.go",                               // and opaque access tokens

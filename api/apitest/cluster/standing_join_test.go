@@ -86,7 +86,7 @@ func TestClusterFormsAndHealsItself(t *testing.T) {
 	}
 	n1.Start()
 	n2.Start()
-	refusesInit(n1, object{}, "cannot be asked whether it has one")
+	refusesInit(n1, object{}, "can't check whether")
 	n3.Start()
 	refusesInit(n1, object{}, "only a caller on the node itself", "X-Forwarded-For", "192.0.2.1")
 	refusesInit(n1, object{"join_nodes": "n2,n3"}, "its node_id is n1")
@@ -104,8 +104,8 @@ func TestClusterFormsAndHealsItself(t *testing.T) {
 	})
 	token := c.Found()
 	id := strings.Split(token, ".")[1]
-	apitest.WantText(t, apitest.WantError(t, <-second, 400, "bad_request"), "an init has begun at "+n1.URL())
-	refusesInit(n2, object{}, n1.URL()+" has one already")
+	apitest.WantText(t, apitest.WantError(t, <-second, 400, "bad_request"), "has already begun at "+n1.URL())
+	refusesInit(n2, object{}, n1.URL()+" is already initialized")
 
 	// The others have the auto-unseal key, which alone admits nobody.
 	n1.AwaitUnsealed()
@@ -133,7 +133,7 @@ func TestClusterFormsAndHealsItself(t *testing.T) {
 		apitest.WantStatus(t, n.DoRetrying("POST", "sys/audit-log/checkpoint", n.Root(), nil), 200)
 		n.Wipe(n == n1)
 		n.Start()
-		refusesInit(n, object{}, "has one already")
+		refusesInit(n, object{}, "is already initialized")
 		awaitBack(c, n)
 		load.AwaitCalls(30)
 		if m := member(t, n3, n.ID()); m["voter"] != true {
@@ -261,7 +261,7 @@ func TestStandingJoinTokenThroughOperations(t *testing.T) {
 	for _, n := range lost {
 		n.Start()
 	}
-	awaitWaiting(c, lost[0], "does not admit this node")
+	awaitWaiting(c, lost[0], "rejected this node's join request")
 	n1.Kill()
 	if code, out := fixture.RecoverNode(t, n1, "n2 n3\n"); code != 0 {
 		t.Fatalf("recover: %d, %s", code, out)

@@ -124,11 +124,11 @@ func TestAWSKMS(t *testing.T) {
 	cluster.Unseal(n)
 
 	for _, c := range []struct{ fault, key, timeout, status, logged string }{
-		{"NotFoundException", alias, "1m", "the key does not exist", "key alias/signet: it does not exist"},
+		{"NotFoundException", alias, "1m", "the key does not exist", "key alias/signet: the key does not exist"},
 		{"KMSInvalidStateException", alias, "1m", "the key does not exist", "is being deleted"},
 		{"AccessDeniedException", alias, "1m", "access to the key is denied", "key alias/signet: access is denied"},
-		{"slow", alias, "1s", "did not end within 1s", "auto-unseal failed"},
-		{"", alias + "&context_cluster=other", "1m", "it is another key", "the KMS rejects the input"},
+		{"slow", alias, "1s", "did not finish within 1s", "auto-unseal failed"},
+		{"", alias + "&context_cluster=other", "1m", "it is the right key", "the KMS rejects the input"},
 		{"", alias + "&endpoint=http://" + daemon.AddressForTest(t), "1m", "is not available", "the KMS is unreachable"},
 	} {
 		m.fault.Store(c.fault)
@@ -138,7 +138,7 @@ func TestAWSKMS(t *testing.T) {
 
 	cmd := exec.Command(program, "wrap", "awskms://alias/missing?region=eu-west-1")
 	cmd.Stdin = strings.NewReader("test")
-	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 66 || !bytes.Contains(out, []byte("key alias/missing: it does not exist")) {
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 66 || !bytes.Contains(out, []byte("key alias/missing: the key does not exist")) {
 		t.Errorf("a key that moto lacks: %s, %s", cmd.ProcessState, out)
 	}
 }

@@ -42,7 +42,7 @@ func TestSoftHSM(t *testing.T) {
 	n.TrackSecret("the PIN", pin)
 	for _, c := range []struct{ block, status, logged string }{
 		{block("signet", "unseal", file("wrong", "not-the-pin")), "access to the key is denied", "key unseal in token signet: the PIN is wrong"},
-		{block("signet", "other", pinFile), "it is another key", "key other in token signet: the input was wrapped with another key"},
+		{block("signet", "other", pinFile), "it is the right key", "key other in token signet: the input was wrapped with another key"},
 		{block("signet", "twice", pinFile), "its arguments", "several keys have this label"},
 		{block("unplugged", "unseal", pinFile), "is not available", "in token unplugged: no token has this label"},
 	} {

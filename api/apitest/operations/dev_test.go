@@ -143,5 +143,5 @@ func TestADevNodeWithADataDirectory(t *testing.T) {
 	wantExit(t, 1, "belongs to a development node", "server", "--config", configFor(t, dir, ""))
 
 	n := apitest.New(t)
-	wantExit(t, 1, "configured node", "server", "--dev", "--listen", "127.0.0.1:0", "--data-dir", n.DataDir())
+	wantExit(t, 1, "production node", "server", "--dev", "--listen", "127.0.0.1:0", "--data-dir", n.DataDir())
 }

@@ -116,6 +116,8 @@ func TestSealAndUnsealWithAuditDiskFull(t *testing.T) {
 	}
 	if r := n.Do("PUT", "sys/seal", n.Root(), nil); r.Status != 204 {
 		t.Errorf("seal must answer while the audit log fails, and be recorded late: %s", r)
+	} else if !strings.Contains(r.Header.Get("X-Signet-Warning"), "audit records would be lost") {
+		t.Errorf("the node doesn't explain why it didn't restart: %v", r.Header)
 	}
 	free()
 	if n.Get("sys/seal-status", "").At("sealed") == true {

@@ -56,7 +56,7 @@ func TestUnsealInTheConsole(t *testing.T) {
 		typo = "1"
 	}
 	p.enterShare(shares[2][:50]+typo+shares[2][51:], "Enter the share")
-	p.Await("Not counted: ", "mistyped", "labelled as share 3", "2 of 3", "Share 2 is counted", "Share 5 is counted")
+	p.Await("Not counted: ", "mistyped", "labeled as share 3", "2 of 3", "Share 2 is counted", "Share 5 is counted")
 	p.check("unseal")
 	kept := p.Eval(`JSON.stringify([localStorage, sessionStorage, document.body.outerHTML])`) + strings.Join(p.Requests(), " ")
 	for i, share := range shares {

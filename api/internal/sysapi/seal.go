@@ -34,7 +34,8 @@ func SealRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Check one share without using it.", Handler: rest.Handle(verifyShare)},
 		{Methods: "POST PUT", Path: "sys/seal", Operation: "sys/seal",
 			Auth: rest.Always, Vault: true, Body: rest.NoBody,
-			Summary: "Seal this node, which drops all keys from memory. Needs sudo.", Handler: rest.Handle(sealNode)},
+			Summary: "Seal this node. It restarts to clear its memory, or warns that it can't. Needs sudo.",
+			Handler: rest.Handle(sealNode)},
 		{Methods: "GET", Path: "sys/key-status", Operation: "sys/key-status", Vault: true,
 			Summary: "Describe the barrier's active key version.", Handler: rest.Read(k.Sealing.KeyStatus)},
 		{Methods: "POST PUT", Path: "sys/rotate", Operation: "sys/rotate", Vault: true, Body: rest.NoBody,
@@ -147,7 +148,14 @@ func verifyShare(rq *rest.Request, in *wire.VerifyShareRequest) (*wire.VerifySha
 }
 
 func sealNode(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
-	return rest.Nothing{}, rq.Server.KMS.Sealing.Seal(rq.Call)
+	if err := rq.Server.KMS.Sealing.Seal(rq.Call); err != nil {
+		return rest.Nothing{}, err
+	}
+
+	if warning := rq.Server.KMS.Sealing.ClearMemory(); warning != "" {
+		rq.WarnInHeader([]string{warning}) // a warning in the body would change the status
+	}
+	return rest.Nothing{}, nil
 }
 
 func migrateSeal(rq *rest.Request, in *wire.MigrateSealRequest) (wire.SealMigration, error) {

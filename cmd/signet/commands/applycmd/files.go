@@ -140,7 +140,7 @@ func (r *reader) parse(name string, text []byte) {
 		if diags.HasErrors() {
 			first := diags[0] // the first syntax error causes the others
 			if functions != nil && strings.EqualFold(filepath.Ext(name), ".json") && first.Summary != hclfile.LimitSummary {
-				first.Summary, first.Detail = "not JSON", "The file must begin with {, without a comment or anything else before it."
+				first.Summary, first.Detail = "not JSON", "The file must begin with {, after any comments."
 			}
 			r.failed(hcl.Diagnostics{first})
 			return

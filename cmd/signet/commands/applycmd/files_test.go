@@ -165,10 +165,10 @@ func TestDecomposedAccentsAreCombinedWithAWarning(t *testing.T) {
 	}
 }
 
-func TestJSONWithAComment(t *testing.T) {
+func TestJSONAfterOtherText(t *testing.T) {
 	t.Parallel()
 	r := &reader{}
-	r.parse("f.json", []byte("// roles\n{}"))
+	r.parse("f.json", []byte("roles\n{}"))
 	if err := r.err(); err == nil || !wording.Says(t, err.Error(), "@must-begin-with") {
 		t.Errorf("got %v", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/ecdsa"
+	"crypto/fips140"
 	"errors"
 	"fmt"
 	"io"
@@ -63,6 +64,10 @@ func RunGPG(c *cli.Env, args []string) int {
 		if slices.Contains(options, "--verify") {
 			gpgCode, err = runRealGPG(cmd.Context(), c, args)
 			return err
+		}
+		if fips140.Enforced() {
+			return errors.New("signet-gpg can't run with GODEBUG=fips140=only, because OpenPGP fingerprints use SHA-1; " +
+				"use fips140=on, or remove the setting")
 		}
 		return actAsGPG(c, cmd, args)
 	}}
