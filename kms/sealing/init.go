@@ -98,6 +98,9 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 		out.Fields["join_token"] = joinToken.ID
 	}
 	s.audit.AppendLate(&out)
+	if err == nil {
+		s.log.Info("cluster initialized", "shares", req.Shares, "threshold", req.Threshold)
+	}
 	return result, err
 }
 
@@ -232,7 +235,7 @@ func initAbandoned(request context.Context) error {
 	if request.Err() == nil {
 		return nil
 	}
-	return errs.Errorf(errs.Busy, "the request ended before the cluster was made; nothing was initialized, try again")
+	return errs.Errorf(errs.Busy, "the request was canceled or timed out; nothing was initialized, try again")
 }
 
 // firstSeal wraps a new root key with the configured seals and returns the resulting seal record.

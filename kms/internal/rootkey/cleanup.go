@@ -38,9 +38,11 @@ const (
 func (s *Service) Run(ctx context.Context) {
 	var last scan
 	machine.Parallel(
-		func() { s.repeat(ctx, "could not remove the data that the old shares open", s.purge) },
 		func() {
-			s.repeat(ctx, "could not re-encrypt all private keys", func(ctx context.Context) error { return s.resealIfDue(ctx, &last) })
+			s.repeat(ctx, "rekey cleanup failed: the old shares can still decrypt some of this node's data", s.purge)
+		},
+		func() {
+			s.repeat(ctx, "could not re-encrypt all private keys after the rekey", func(ctx context.Context) error { return s.resealIfDue(ctx, &last) })
 		},
 	)
 }
@@ -54,7 +56,7 @@ func (s *Service) repeat(ctx context.Context, failure string, step func(context.
 			continue
 		}
 		wait = min(2*wait, maxRetryWait)
-		s.node.Log.Warn(failure, "error", err, "again_in", wait)
+		s.node.Log.Warn(failure, "error", err, "retry_in", wait)
 	}
 }
 
@@ -72,7 +74,7 @@ func (s *Service) purge(ctx context.Context) error {
 		return err
 	}
 	s.purged.Store(mark)
-	s.node.Log.Info("shares from before the last rekey open nothing in this data directory")
+	s.node.Log.Info("rekey complete: the old shares can't decrypt this node's data")
 	return nil
 }
 

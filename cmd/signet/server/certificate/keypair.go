@@ -3,7 +3,6 @@
 package certificate
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -53,7 +52,7 @@ func (f pairFiles) stamp() (s pairStamp) {
 func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 	for _, f := range [][2]string{{"tls_key_file", keyFile}, {"tls_cert_file", certFile}} {
 		if strings.Contains(f[1], "-----BEGIN") { // the errors below would print it
-			return nil, fileErrorf(f[0], "want the name of a file, not its PEM text")
+			return nil, fileErrorf(f[0], "must be the name of a file, not its PEM text")
 		}
 	}
 	if info, err := os.Stat(keyFile); err == nil {
@@ -65,9 +64,14 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 	p.loaded = p.stamp()
 	var loaded tls.Config
 	if err := savedtext.AddKeyPair(&loaded, certFile, keyFile); err != nil {
-		return nil, fileErrorf("tls_cert_file", "%s with tls_key_file %s: %v", certFile, keyFile, err)
+		return nil, fileErrorf("tls_cert_file", "can't load %s with tls_key_file %s: %v", certFile, keyFile, err)
 	}
-	p.tls = &loaded.Certificates[0]
+	p.setCertificate(&loaded.Certificates[0])
+	return p, nil
+}
+
+func (p *keyPair) setCertificate(loaded *tls.Certificate) {
+	p.tls = loaded
 	for _, der := range p.tls.Certificate {
 		// crypto/tls has already parsed the leaf. Tolerate other certificates that Go cannot
 		// parse, since clients may accept them.
@@ -75,17 +79,15 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 			p.chain = append(p.chain, cert)
 		}
 	}
-	return p, nil
 }
 
-// checkWhole returns an error if the certificate file is cut off within a certificate. crypto/tls
+// checkWhole returns an error if the certificate file contains a damaged certificate. crypto/tls
 // would serve the chain without it.
 func (p *keyPair) checkWhole() error {
-	text, err := savedtext.ReadPEM(p.certFile)
-	if err == nil && bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----")) > len(p.tls.Certificate) {
-		return fileErrorf("tls_cert_file", "%s has an incomplete certificate", p.certFile)
+	if err := CheckIntact(p.certFile); err != nil {
+		return &FileError{"tls_cert_file", err}
 	}
-	return err
+	return nil
 }
 
 // expiry returns the earliest NotAfter in the chain.
@@ -115,7 +117,7 @@ func checkDates(now time.Time, certs ...*x509.Certificate) error {
 		} else if !now.After(cert.NotAfter) {
 			continue
 		}
-		return fileErrorf("tls_cert_file", "the certificate is valid from %s to %s, and not now: %q %s",
+		return fileErrorf("tls_cert_file", "the certificate is valid only from %s to %s: %q %s",
 			cert.NotBefore.Format(time.DateOnly), cert.NotAfter.Format(time.DateOnly), cert.Subject, why)
 	}
 	return nil

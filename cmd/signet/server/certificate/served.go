@@ -90,6 +90,9 @@ func (s *Served) Replace(logger hclog.Logger, certFile, keyFile string, now time
 	s.named = files
 	p, err := readKeyPair(files.certFile, files.keyFile)
 	if err == nil {
+		err = p.checkWhole()
+	}
+	if err == nil {
 		err = s.serve(logger, p, now)
 	}
 	if err != nil {
@@ -130,7 +133,7 @@ func (s *Served) reloadIfChanged(logger hclog.Logger, now time.Time) {
 	}
 	if err != nil && err.Error() != s.refusal {
 		s.refusal = err.Error()
-		logger.Error("could not reload the certificate; the one in use stays", "error", err)
+		logger.Error("could not reload the certificate; still using the previous one", "error", err)
 	}
 }
 
