@@ -71,10 +71,10 @@ func (s *Store) giveWay(ctx context.Context) {
 	}
 
 	if err := s.startElectionAt(successor); err != nil {
-		s.log.Warn("could not ask another voter to take over", "to", successor, "error", err)
+		s.log.Warn("could not ask another voter to take over as leader", "to", successor, "error", err)
 		return
 	}
-	s.log.Warn("asked another voter to take over", "to", successor, "why", fault)
+	s.log.Warn("asked another voter to take over as leader", "to", successor, "why", fault)
 }
 
 // surveyVoters returns a report for each of the other voters.

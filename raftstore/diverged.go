@@ -99,7 +99,9 @@ func readMark(d *dataDir, file string) uint64 {
 // Or this node ran an old release with a bug that applied uncommitted entries. A restart usually
 // fixes that case, because the node stops before it records those entries in appliedFile.
 func (r *logStore) diverged(from uint64) error {
-	return fmt.Errorf("%w: entries %d to %d in %s; start this node again; if it stops again, keep its data and compare it with the other nodes before anything is wiped: either side may hold the only copy of acknowledged writes; the audit logs list them",
+	return fmt.Errorf("%w: entries %d to %d in %s; restart this node; if it stops again, don't wipe any node, "+
+		"because either side may have the only copy of acknowledged writes; compare the nodes' audit logs to find "+
+		"those writes",
 		ErrDiverged, from, r.applied(), r.path)
 }
 
@@ -111,7 +113,8 @@ func (d *dataDir) checkLogComplete(held uint64) error {
 	if held >= applied {
 		return nil
 	}
-	return fmt.Errorf("%w: it ends at entry %d in %s, and this node had applied %d; put all files of the directory back as they were when it stopped, not an older copy; if they are lost, %s",
+	return fmt.Errorf("%w: it ends at entry %d in %s, but this node had applied entry %d; put back the files that "+
+		"the directory had when the node stopped, not an older copy; if they are lost, %s",
 		ErrLogLost, held, d.path, applied, startOver)
 }
 

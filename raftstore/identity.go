@@ -81,11 +81,12 @@ func loadIdentity(d *dataDir, wantID string) (Identity, error) {
 func (i Identity) check(d *dataDir, wantID string) error {
 	switch {
 	case !validID(i.NodeID):
-		return fmt.Errorf("%w: %s holds no node id", ErrIdentity, d.file(nodeIDFile))
+		return fmt.Errorf("%w: %s doesn't contain a valid node ID", ErrIdentity, d.file(nodeIDFile))
 	case !validID(i.Incarnation):
-		return fmt.Errorf("%w: %s holds no incarnation", ErrIdentity, d.file(incarnationFile))
+		return fmt.Errorf("%w: %s doesn't contain a valid data directory ID", ErrIdentity, d.file(incarnationFile))
 	case wantID != "" && wantID != i.NodeID:
-		return fmt.Errorf("%w: the configured id is %q, the data directory %s belongs to %q: set that id, or none, or use another directory",
+		return fmt.Errorf("%w: node_id is %q, but the data directory %s belongs to %q: correct node_id, or use "+
+			"another data directory",
 			ErrNodeID, wantID, d.path, i.NodeID)
 	}
 	return nil
@@ -131,7 +132,7 @@ func newNodeKeyPEM() ([]byte, error) {
 func parseNodeKey(data []byte) (*nodeKey, error) {
 	block, _ := pem.Decode(data)
 	if block == nil || block.Type != nodeKeyPEMType || !bytes.Equal(pem.EncodeToMemory(block), data) {
-		return nil, errors.New("not one PEM block of type " + nodeKeyPEMType)
+		return nil, errors.New("the file must contain exactly one PEM block of type " + nodeKeyPEMType)
 	}
 	defer clear(block.Bytes)
 	parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)

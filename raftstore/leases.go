@@ -225,7 +225,7 @@ type leaseResponse struct {
 	Wall  int64  // the leader's clock in Unix nanoseconds; added in 0.5.0
 }
 
-var errLeaderless = errors.New("this node knows no leader")
+var errLeaderless = errors.New("this node isn't in contact with a leader")
 
 func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	leader, _ := l.store.Leader()
@@ -337,7 +337,8 @@ func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out 
 	return out, true, err
 }
 
-var errBadMessage = &PeerError{"bad_message", "this version cannot decode the message"}
+var errBadMessage = &PeerError{"bad_message",
+	"can't decode the request from another node, which may run a different version of Signet"}
 
 // echo returns this voter's raft term to a leader that is confirming its leadership. For safety,
 // the term must be read after the request arrives. The answer reflects all of this node's votes,

@@ -46,7 +46,8 @@ func (l *Leases) BetterLeaders() (ids []string, reason error) {
 	if ids = betterLeaders(voters, g.complaints, time.Now()); len(ids) == 0 {
 		return nil, nil
 	}
-	return ids, fmt.Errorf("most voters get no lease from this node; node %s reports: %s", ids[0], g.complaints[ids[0]].Error)
+	return ids, fmt.Errorf("most voters can't renew their leases with this node; node %s reports: %s",
+		ids[0], g.complaints[ids[0]].Error)
 }
 
 // betterLeaders returns each complaining voter that forms a majority with the complaining voters that it is near in both

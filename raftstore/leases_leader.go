@@ -146,9 +146,11 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	case err != nil:
 		return leaseResponse{}, &PeerError{codeNoLease, err.Error()}
 	case off > 0:
-		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v ahead of the others'", off.Round(time.Second))}
+		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v ahead of the other "+
+			"nodes", off.Round(time.Second))}
 	case off < 0:
-		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v behind the others'", -off.Round(time.Second))}
+		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v behind the other "+
+			"nodes", -off.Round(time.Second))}
 	}
 	defer func() {
 		g.mu.Lock()
@@ -160,7 +162,7 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	case grant := <-answer:
 		return leaseResponse{grant, index, l.store.opts.Now().UnixNano()}, nil
 	case <-ctx.Done():
-		return leaseResponse{}, &PeerError{codeNoLease, "no majority of the voters answered in time"}
+		return leaseResponse{}, &PeerError{codeNoLease, "the leader couldn't reach a quorum of voters in time"}
 	}
 }
 
@@ -216,7 +218,8 @@ func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 }
 
 // errNotLeading is returned by Barrier on a node that is not granting leases.
-var errNotLeading = errors.New("this node is not the leader, so it cannot confirm that a change is in force everywhere")
+var errNotLeading = errors.New("this node is not the leader, so it cannot confirm that the change has taken effect " +
+	"on every node")
 
 // Barrier is the revocation barrier. It waits until no node can serve from a state older than
 // index, and returns how long that took. The command at index must date from this term or an

@@ -95,7 +95,7 @@ func (a *adapter) ApplyBatch(logs []*raft.Log) []any {
 			}
 		}
 		if len(got) != len(entries) {
-			return fmt.Errorf("the state machine gave %d results for %d entries", len(got), len(entries))
+			return fmt.Errorf("the state machine returned %d results for %d log entries", len(got), len(entries))
 		}
 		return nil
 	})

@@ -98,19 +98,20 @@ func (r *MemberList) check() error {
 	for _, m := range r.Members {
 		switch {
 		case !validID(m.NodeID):
-			return fmt.Errorf("member list: %q is not a valid node id", m.NodeID)
+			return fmt.Errorf("member list: %q is not a valid node ID", m.NodeID)
 		case seen[m.NodeID]:
 			return fmt.Errorf("member list: node %s is listed twice", m.NodeID)
 		case m.Suffrage != Voter && m.Suffrage != Replica:
-			return fmt.Errorf("member list: node %s is %q, neither voter nor replica", m.NodeID, m.Suffrage)
+			return fmt.Errorf("member list: node %s has the role %q, which is neither voter nor replica",
+				m.NodeID, m.Suffrage)
 		case len(m.TLSKey) == 0:
-			return fmt.Errorf("member list: node %s has no key", m.NodeID)
+			return fmt.Errorf("member list: node %s has no TLS key", m.NodeID)
 		}
 		seen[m.NodeID] = true
 	}
 	if len(r.CA) != 0 {
 		if _, err := x509.ParseCertificate(r.CA); err != nil {
-			return fmt.Errorf("member list: the CA: %w", err)
+			return fmt.Errorf("member list: invalid CA certificate: %w", err)
 		}
 	}
 	return nil
@@ -131,7 +132,8 @@ func checkLevel(level, known uint64) error {
 	if level <= known {
 		return nil
 	}
-	return fmt.Errorf("%w (the cluster is at feature level %d, this build knows levels up to %d)", ErrLevel, level, known)
+	return fmt.Errorf("%w (the cluster is at feature level %d, but this release supports only levels up to %d)",
+		ErrLevel, level, known)
 }
 
 // Member returns the member with the given id, even a removed one, or nil.

@@ -18,7 +18,7 @@ const rpcTimeout = 10 * time.Second
 // Membership errors.
 var (
 	ErrNoMember = errors.New("no such node in the cluster")
-	ErrNoPort   = errors.New("this node has no cluster port: set cluster_addr and start it again")
+	ErrNoPort   = errors.New("this node has no cluster port: set cluster_addr in its configuration, and restart it")
 )
 
 // Joined reports whether the stored member list includes this node, as it does after Join.

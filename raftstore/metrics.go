@@ -18,7 +18,7 @@ func (m Metrics) Free() (uint64, error) { return m.store.dir.free() }
 // Collectors returns the store's metrics and raft's. If a process opens several stores, the most
 // recently opened one collects raft's metrics of all.
 func (m Metrics) Collectors() []prometheus.Collector {
-	free := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_raft_free_bytes", Help: "Space left on the file system of the raft log."}, func() float64 {
+	free := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_raft_free_bytes", Help: "Free space on the file system that contains the Raft log."}, func() float64 {
 		free, _ := m.Free() // 0 on an error
 		return float64(free)
 	})

@@ -103,10 +103,11 @@ func validAddress(address string) bool {
 // withDefaults validates o and fills in all defaults except the node id.
 func (o Options) withDefaults() (Options, error) {
 	if o.Dir == "" {
-		return o, errors.New("no data directory: set one")
+		return o, errors.New("no data directory: set data_dir in the configuration")
 	}
 	if o.NodeID != "" && !validID(o.NodeID) {
-		return o, fmt.Errorf("%w %q: use up to 128 letters, digits, '.', '_', '-', the first a letter or digit", ErrNodeID, o.NodeID)
+		return o, fmt.Errorf("%w %q: use up to 128 letters, digits, '.', '_', and '-', starting with a letter or "+
+			"digit", ErrNodeID, o.NodeID)
 	}
 	if !validAddress(o.Address) {
 		return o, fmt.Errorf("bad address %q: use host:port", o.Address)

@@ -35,7 +35,7 @@ var (
 	// ErrNotDelivered means that the request did not reach the peer.
 	ErrNotDelivered = errors.New("the node cannot be reached")
 	// ErrNoAnswer means that no response arrived. The peer may have executed the request.
-	ErrNoAnswer = errors.New("the node did not answer")
+	ErrNoAnswer = errors.New("the node didn't respond")
 )
 
 const (
@@ -113,7 +113,7 @@ func (ps *peers) handle(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxMessage))
 	if err != nil {
-		writePeerError(w, &PeerError{"bad_message", "the message is too long or truncated"})
+		writePeerError(w, &PeerError{"bad_message", "the request from another node is too long or truncated"})
 		return
 	}
 	op := strings.TrimPrefix(r.URL.Path, opPrefix)
@@ -132,10 +132,11 @@ func (ps *peers) handle(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(out)
 }
 
-var errNotReady = &PeerError{"not_ready", "the node does not answer peers yet"}
+var errNotReady = &PeerError{"not_ready",
+	"the node is still starting, and doesn't accept requests from other nodes yet"}
 
 func writePeerError(w http.ResponseWriter, err error) {
-	refusal := &PeerError{Code: "internal", Text: "the node could not answer"}
+	refusal := &PeerError{Code: "internal", Text: "the other node had an internal error while handling the request"}
 	_ = errors.As(err, &refusal)
 	w.Header().Set(headerCode, refusal.Code)
 	w.WriteHeader(http.StatusConflict)
@@ -154,7 +155,7 @@ func (ps *peers) call(ctx context.Context, id, op string, body []byte) ([]byte, 
 }
 
 // errConnClosed means that the pool supplied a connection that this node had just closed, or one to an old address. Nothing was sent.
-var errConnClosed = errors.New("the connection was closed before the request")
+var errConnClosed = errors.New("the connection was closed before the request was sent")
 
 func (ps *peers) callOnce(ctx context.Context, id, op string, body []byte) ([]byte, error) {
 	var conn *peerConn // the connection that carries the request; net/http calls GotConn on this goroutine

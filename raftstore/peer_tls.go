@@ -22,7 +22,7 @@ func (r *MemberList) serverName() string {
 }
 
 var (
-	errNoMemberList = errors.New("this node belongs to no cluster with a cluster port yet")
+	errNoMemberList = errors.New("this node can't connect to other nodes because it hasn't joined a cluster yet")
 	errNoPeerCert   = errors.New("the peer presented no certificate")
 )
 
@@ -43,14 +43,16 @@ func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if cs.ServerName != memberList.serverName() {
-				return fmt.Errorf("the peer belongs to a different cluster or epoch: %q", cs.ServerName)
+				return fmt.Errorf("the peer belongs to a different cluster, or a recovery has separated it from this "+
+					"one: %q", cs.ServerName)
 			}
 			if len(cs.PeerCertificates) == 0 {
 				return errNoPeerCert
 			}
 			id, err := memberList.verify(cs.PeerCertificates[0])
 			if err == nil && wanted != "" && id != wanted {
-				err = fmt.Errorf("node %s answers at the address of node %s", id, wanted)
+				err = fmt.Errorf("node %s responded at the address of node %s; check the cluster_addr of both nodes",
+					id, wanted)
 			}
 			return err
 		},
@@ -91,7 +93,7 @@ func peerOf(conn *tls.Conn) string {
 func (i Identity) CheckCertificate(der, ca []byte) error {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return fmt.Errorf("the certificate of this node: %w", err)
+		return fmt.Errorf("this node's cluster certificate is invalid: %w", err)
 	}
 	m := Member{NodeID: i.NodeID, TLSKey: i.Public, Suffrage: Voter}
 	_, err = (&MemberList{CA: ca, Members: []Member{m}}).verify(cert)

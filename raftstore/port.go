@@ -57,7 +57,7 @@ func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, erro
 	}
 	var err error
 	if p.listener, err = net.Listen("tcp", o.Listen); err != nil {
-		return nil, fmt.Errorf("the cluster port: %w", err)
+		return nil, fmt.Errorf("can't listen on the cluster port: %w", err)
 	}
 	p.done.Go(p.accept)
 	return p, nil
@@ -161,7 +161,7 @@ func (p *port) handshake(conn net.Conn) {
 	err = tlsConn.HandshakeContext(ctx)
 	p.handshakes.end(conn)
 	if err != nil {
-		p.log.Debug("refused a connection on the cluster port", "remote", conn.RemoteAddr(), "error", err)
+		p.log.Debug("rejected a connection on the cluster port", "remote", conn.RemoteAddr(), "error", err)
 		_ = conn.Close()
 		return
 	}
@@ -263,7 +263,7 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 	}
 	if tlsConn.ConnectionState().NegotiatedProtocol != protocol {
 		_ = tlsConn.Close()
-		return nil, fmt.Errorf("node %s does not speak %s", id, protocol)
+		return nil, fmt.Errorf("node %s doesn't support the protocol %s", id, protocol)
 	}
 	tracked, ok := p.track(tlsConn, true)
 	if !ok {

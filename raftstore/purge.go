@@ -29,7 +29,7 @@ func (s *Store) Purge(ctx context.Context, mark uint64, obsolete func(data []byt
 		return err
 	}
 	if s.snapshots.created.Load() == before {
-		return errors.New("raft takes no snapshot before the next write")
+		return errors.New("can't take a new Raft snapshot until there has been another write")
 	}
 	testhook.At(testhook.SnapshotWritten)
 	covered, err := s.snapshots.removeOlder()

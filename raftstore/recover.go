@@ -14,9 +14,9 @@ import (
 
 // Recovery errors.
 var (
-	ErrMajoritySurvives = errors.New("a majority of the voters survives: start them, then replace or remove the dead nodes through the cluster; " +
-		"a node with a standing join token needs only an empty data directory")
-	ErrNoDeadNodes = errors.New("no node was declared dead")
+	ErrMajoritySurvives = errors.New("recovery isn't needed because a majority of the voters survives: start them, " +
+		"and then replace the lost nodes, or remove them with 'signet operator raft remove NODE_ID'")
+	ErrNoDeadNodes = errors.New("no lost nodes were specified: enter their IDs on stdin, separated by spaces")
 )
 
 // Recovery is the data directory of a stopped node, opened to remove members that are permanently
@@ -145,9 +145,10 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *MemberList, error) 
 	case len(dead) == 0:
 		return none, nil, ErrNoDeadNodes
 	case r.memberList == nil:
-		return none, nil, fmt.Errorf("%w: this node never had any peers", ErrNoMember)
+		return none, nil, fmt.Errorf("%w: this is a standalone node, so it has no quorum to recover", ErrNoMember)
 	case slices.Contains(dead, string(self)):
-		return none, nil, fmt.Errorf("node %s is this node: run the recovery on the data of a surviving node", self)
+		return none, nil, fmt.Errorf("node %s is this node, so it can't be one of the lost nodes: run the recovery "+
+			"on a surviving node", self)
 	}
 	gone := func(id raft.ServerID) bool { return slices.Contains(dead, string(id)) }
 	var unknownIDs, servers []string
@@ -251,7 +252,7 @@ func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 		return nil, cause
 	}
 	if err != nil {
-		return nil, fmt.Errorf("recovering: %w", err)
+		return nil, fmt.Errorf("rewriting the Raft configuration: %w", err)
 	}
 	r.memberList, r.config = memberList, config
 	return memberList, nil

@@ -36,6 +36,6 @@ func (s *Store) allowElectionsAt(r *raft.Raft, index uint64, timeout time.Durati
 	next := r.ReloadableConfig()
 	next.HeartbeatTimeout, next.ElectionTimeout = timeout, timeout
 	if err := r.ReloadConfig(next); err != nil {
-		s.log.Error("this node cannot be elected until it is restarted", "error", err)
+		s.log.Error("this node can't become the leader until it is restarted", "error", err)
 	}
 }

@@ -51,7 +51,7 @@ func CheckSeed(dir string) error {
 		}
 	}
 	if other != "" {
-		return fmt.Errorf("%w: there is %s", ErrNotEmpty, filepath.Join(dir, other))
+		return fmt.Errorf("%w: it contains %s", ErrNotEmpty, filepath.Join(dir, other))
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (s *snapshots) meta(id string) (*raft.SnapshotMeta, error) {
 	}
 	meta.Size -= sha256.Size
 	if meta.ID != id || meta.Size < 0 || meta.Version != raft.SnapshotVersionMax {
-		return nil, corruptSnapshot(path, errors.New("it describes another snapshot"))
+		return nil, corruptSnapshot(path, errors.New("its metadata doesn't match the snapshot"))
 	}
 	return meta, nil
 }

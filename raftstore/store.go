@@ -271,7 +271,8 @@ func (s *Store) electIfSoleVoter(r *raft.Raft, timings raft.ReloadableConfig) er
 	case s.port == nil && len(servers) > 1:
 		return fmt.Errorf("%w: the log in %s belongs to a cluster of %d nodes", ErrPortMissing, s.dir.path, len(servers))
 	case s.port == nil && !member:
-		return fmt.Errorf("%w: the log in %s belongs to a cluster without %q", ErrIdentity, s.dir.path, s.identity.NodeID)
+		return fmt.Errorf("%w: the Raft log in %s belongs to a cluster that doesn't include node %q",
+			ErrIdentity, s.dir.path, s.identity.NodeID)
 	case !alone: // other voters exist, so wait for a heartbeat or a normal election
 		return nil
 	}
@@ -331,7 +332,7 @@ func (s *Store) fail(err error) {
 		return
 	}
 	s.failOnce.Do(func() {
-		s.log.Error("the node must stop", "error", err)
+		s.log.Error("stopping the node because of a fatal Raft error", "error", err)
 		s.failure = err
 		close(s.failed)
 		s.fatal <- err

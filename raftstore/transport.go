@@ -104,7 +104,8 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 		err := checkSender(rpc, member)
 		if err != nil {
 			if warned.CompareAndSwap(false, true) {
-				t.streams.log.Error("rejecting raft requests from a member that impersonates another: remove it from the cluster", "node", member, "error", err)
+				t.streams.log.Error("rejecting Raft requests from a node that impersonates another node; remove it "+
+					"from the cluster", "node", member, "error", err)
 			}
 			rpc.Respond(nil, err)
 		}
@@ -207,7 +208,7 @@ func cappedCommitIndex(a *raft.AppendEntriesRequest) uint64 {
 // Consumer implements raft.Transport.
 func (t *transport) Consumer() <-chan raft.RPC { return t.incoming }
 
-var errTermOver = errors.New("this node's term as the leader is over")
+var errTermOver = errors.New("this node is no longer the leader")
 
 // AppendEntries implements raft.Transport. It sends nothing in a term that this node has left.
 //

@@ -58,7 +58,8 @@ func parseMeta(b []byte) (*Meta, error) {
 		return nil, formatError("%s has no valid format identifier", fileMeta)
 	}
 	if kind.Version != Version {
-		return nil, formatError("its format is version %d, and this build reads version %d", kind.Version, Version)
+		return nil, formatError("its format is version %d, but this release of Signet reads only version %d",
+			kind.Version, Version)
 	}
 	m := new(Meta)
 	d := json.NewDecoder(bytes.NewReader(b))
@@ -68,7 +69,7 @@ func parseMeta(b []byte) (*Meta, error) {
 	}
 	again, err := m.marshal()
 	if err != nil || !bytes.Equal(again, b) {
-		return nil, formatError("%s is not in canonical form", fileMeta)
+		return nil, formatError("%s was edited or reformatted; use the file as it was saved", fileMeta)
 	}
 	if m.ClusterID == "" || m.StateSize <= 0 || m.Index == 0 || m.Term == 0 {
 		return nil, formatError("%s is incomplete", fileMeta)

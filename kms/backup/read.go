@@ -41,7 +41,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 	b.in = bufio.NewReaderSize(b.from, 64<<10)
 	head, _ := b.in.Peek(sniffSize) // b.from keeps an I/O error
 	if len(head) == 0 && b.from.err == nil {
-		return nil, formatError("it is empty, or cut short")
+		return nil, formatError("the file is empty or truncated")
 	}
 	var err error
 	notGzip := withIdentity("it is not a gzip file", head)
@@ -81,7 +81,7 @@ func (b *Reader) classifyError(err error, otherwise string) error {
 	case b.from.err != nil:
 		return b.from.err
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return formatError("it is cut short")
+		return formatError("the file is truncated")
 	case errors.Is(err, gzip.ErrChecksum):
 		return formatError("its content is damaged")
 	}
@@ -112,7 +112,7 @@ func (b *Reader) readSmallFile(name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if size > limit || size == 0 {
-		return nil, formatError("%s is %d bytes long", name, size)
+		return nil, formatError("%s has an invalid size of %d bytes", name, size)
 	}
 	var buf bytes.Buffer // do not preallocate, because the size in the tar header is untrusted
 	sum := sha256.New()

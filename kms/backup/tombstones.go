@@ -112,10 +112,11 @@ func parseTombstonesMeta(b []byte) (*TombstonesMeta, error) {
 		return nil, tombstonesError("it has no valid format identifier")
 	}
 	if m.Version != TombstonesVersion {
-		return nil, tombstonesError("its format is version %d, and this build reads version %d", m.Version, TombstonesVersion)
+		return nil, tombstonesError("its format is version %d, but this release of Signet reads only version %d",
+			m.Version, TombstonesVersion)
 	}
 	if again, err := json.Marshal(m); err != nil || !bytes.Equal(again, b) {
-		return nil, tombstonesError("its first line is not in canonical form")
+		return nil, tombstonesError("its first line was edited or reformatted; use the file as it was saved")
 	}
 	if m.ClusterID == "" || m.Index == 0 || m.Term == 0 {
 		return nil, tombstonesError("its first line is incomplete")
@@ -187,10 +188,10 @@ func (t *Tombstones) expectEOF(in *lines, b []byte) error {
 		return tombstonesError("its last line is damaged")
 	}
 	if again, err := json.Marshal(&last); err != nil || !bytes.Equal(again, b) {
-		return tombstonesError("its last line is not in canonical form")
+		return tombstonesError("its last line was edited or reformatted; use the file as it was saved")
 	}
 	if last.Lines != t.Lines {
-		return tombstonesError("it has %d records and says that there are %d", t.Lines, last.Lines)
+		return tombstonesError("it has %d records, but its last line says that it should have %d", t.Lines, last.Lines)
 	}
 	t.Signed = last.Seal
 	switch _, err := in.r.ReadByte(); {
@@ -224,7 +225,7 @@ func (l *lines) next(limit int) ([]byte, error) {
 		case l.from.err != nil:
 			return nil, l.from.err
 		default:
-			return nil, tombstonesError("it is cut short")
+			return nil, tombstonesError("the file is truncated")
 		}
 	}
 }

@@ -17,7 +17,8 @@ func CheckAPIAddress(text string) error {
 	}
 	u, err := url.Parse(text)
 	if err != nil || len(text) > maxAPIAddress || (u.Scheme != "https" && u.Scheme != "http") || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil {
-		return errs.Errorf(errs.BadRequest, "api_addr: want a URL of scheme, host and port, such as https://10.0.0.1:8200")
+		return errs.Errorf(errs.BadRequest,
+			"api_addr must be a URL with only a scheme, host, and port, such as https://10.0.0.1:8200")
 	}
 	return nil
 }

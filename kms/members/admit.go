@@ -188,11 +188,13 @@ func checkBuildLevel(list *raftstore.MemberList, req *AdmitRequest) error {
 	if req.Level >= list.Level {
 		return nil
 	}
-	return errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", list.Level, req.NodeID, req.Level)
+	return errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, but node %s supports only levels up "+
+		"to %d: upgrade it to the version that the other nodes run", list.Level, req.NodeID, req.Level)
 }
 
 func (s *Service) errOtherData(nodeID string) error {
-	return fmt.Errorf("%w: node %s is a member already, with other data; %s", errs.BadRequest, nodeID, s.replacementAdvice(nodeID))
+	return fmt.Errorf("%w: node %s is already in the cluster with a different data directory; %s",
+		errs.BadRequest, nodeID, s.replacementAdvice(nodeID))
 }
 
 // newMember returns the entry of a node that is admitted now.
@@ -248,14 +250,16 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 // It checks the token first, so that a caller with an invalid token learns only that the token is
 // invalid.
 func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.JoinToken, []byte, error) {
-	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not valid: unknown, expired, used, or for another node id")
+	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not valid: it is unknown, expired, already "+
+		"used, or for another node ID; create a new one with 'signet operator raft join-token NODE_ID'")
 	t := c.View.JoinToken(req.TokenID)
 	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || !t.Standing() && t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.View.Time) ||
 		t.Used != "" && t.Used != req.Incarnation {
 		return nil, nil, refused
 	}
 	if !memberID.MatchString(req.Incarnation) {
-		return nil, nil, fmt.Errorf("%w: missing or invalid incarnation", errs.BadRequest)
+		return nil, nil, fmt.Errorf("%w: the join request has a missing or invalid incarnation (the ID of the node's "+
+			"data directory)", errs.BadRequest)
 	}
 	membership, err := s.machine.Membership()
 	if err != nil {

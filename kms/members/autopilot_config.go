@@ -116,7 +116,7 @@ func checkAutopilot(a clusterstate.Autopilot) error {
 	dead, contact, stable := time.Duration(a.DeadAfter), time.Duration(a.LastContact), time.Duration(a.Stabilization)
 	switch {
 	case max(dead, contact, stable) > maxAutopilotDuration:
-		return bad("durations must not exceed a year")
+		return bad("autopilot durations must not exceed a year")
 	case dead < testhook.Limit(testhook.MinDeadAfter, minDeadAfter):
 		return bad("dead_server_last_contact_threshold must be at least %v, to allow for restarts", minDeadAfter)
 	case contact < minLastContact:
@@ -124,7 +124,7 @@ func checkAutopilot(a clusterstate.Autopilot) error {
 	case stable < 0:
 		return bad("server_stabilization_time must not be negative")
 	case a.MaxTrailing < 1 || a.MaxTrailing > maxTrailing:
-		return bad("max_trailing_logs must be 1 to %d", uint64(maxTrailing))
+		return bad("max_trailing_logs must be between 1 and %d", uint64(maxTrailing))
 	case a.MinQuorum > maxVoters: // with such a value, autopilot could never remove a dead voter
 		return bad("min_quorum must be at most %d, the maximum number of voters", maxVoters)
 	case a.Cleanup && a.MinQuorum < minMinQuorum:

@@ -119,7 +119,7 @@ func (p *autopilot) promote(ctx context.Context, id string) {
 		p.node.Log.Warn("could not promote a node, retrying", "node", id, "error", err)
 		return
 	}
-	p.node.Log.Info("a node has caught up and votes now", "node", id)
+	p.node.Log.Info("node caught up and became a voter", "node", id)
 }
 
 // outcomeBegun marks the audit record that precedes a membership change that no request asked for.
@@ -140,9 +140,11 @@ func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 	change := &memberChange{NodeID: m.NodeID, silent: m.Incarnation, minVoters: int(c.View.AutopilotNow().MinQuorum)}
 	err = p.service.removeSilent(ctx, c, change, fmt.Sprintf("it did not answer for %v", silent))
 	if err != nil {
-		p.node.Log.Warn("could not remove a dead node, trying again in a while", "node", m.NodeID, "silent_for", silent, "error", err)
+		p.node.Log.Warn("autopilot could not remove an unreachable node; retrying later",
+			"node", m.NodeID, "silent_for", silent, "error", err)
 	} else {
-		p.node.Log.Warn("a dead node was removed from the cluster", "node", m.NodeID, "silent_for", silent)
+		p.node.Log.Warn("autopilot removed an unreachable node from the cluster",
+			"node", m.NodeID, "silent_for", silent)
 	}
 	return err
 }

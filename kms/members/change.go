@@ -41,7 +41,8 @@ func (s *Service) activeMember(nodeID string) *raftstore.Member {
 // unknownMember returns the errs.NotFound for a request that names no member.
 func (s *Service) unknownMember(nodeID string) error {
 	if nodeID == "" {
-		return fmt.Errorf("%w: server_id is missing: the node_id of a node of the cluster", errs.NotFound)
+		return fmt.Errorf("%w: server_id is missing: set it to a node ID from 'signet operator raft list'",
+			errs.NotFound)
 	}
 	var ids []string
 	if membership, err := s.machine.Membership(); err == nil {
@@ -51,7 +52,8 @@ func (s *Service) unknownMember(nodeID string) error {
 			}
 		}
 	}
-	return fmt.Errorf("%w: no node %s in the cluster: give a node_id, such as %s", errs.NotFound, stateerr.Quote(nodeID), strings.Join(ids, ", "))
+	return fmt.Errorf("%w: no node %s in the cluster: specify a node ID, such as %s",
+		errs.NotFound, stateerr.Quote(nodeID), strings.Join(ids, ", "))
 }
 
 // otherVoters returns the voters in raft's configuration except nodeID, and reports whether nodeID
@@ -156,10 +158,12 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	}
 	// An operator may remove an awaited node once more, to keep its successor out.
 	if known.Removed && !member && !(known.Awaited && kind == memberRemove) {
-		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster: it was removed before", errs.NotFound, stateerr.Quote(nodeID))
+		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster: it was already removed",
+			errs.NotFound, stateerr.Quote(nodeID))
 	}
 	if votes && len(others) < m.minVoters {
-		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)
+		return machine.Applied{}, fmt.Errorf("%w: removing node %s would leave %d voters, but min_quorum is %d",
+			errs.BadRequest, nodeID, len(others), m.minVoters)
 	}
 	if votes && kind != memberPromote {
 		noMajority := s.checkMajority(ctx, others, nodeID) // this can take a while, so the requester's token is checked again afterwards
@@ -209,7 +213,8 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 // commit nothing, so the change could not even be undone.
 func (s *Service) checkMajority(ctx context.Context, left []string, without string) error {
 	if len(left) == 0 {
-		return fmt.Errorf("%w: node %s is the only voter: let another node join first", errs.BadRequest, without)
+		return fmt.Errorf("%w: can't remove or demote node %s because it is the only voter: add another voter first",
+			errs.BadRequest, without)
 	}
 	var silent []string
 	for i, st := range s.replica.Statuses(ctx, left) {
@@ -220,6 +225,7 @@ func (s *Service) checkMajority(ctx context.Context, left []string, without stri
 	if 2*(len(left)-len(silent)) > len(left) {
 		return nil
 	}
-	return fmt.Errorf("%w: without the vote of %s only %d of %d voters answer, which is not a majority: start %s again, or remove the dead ones first",
+	return fmt.Errorf("%w: removing or demoting %s would lose the quorum, because only %d of the %d remaining voters "+
+		"respond: first restart or remove %s",
 		errs.BadRequest, without, len(left)-len(silent), len(left), strings.Join(silent, ", "))
 }

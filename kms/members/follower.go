@@ -61,7 +61,7 @@ func (s *Service) announceOrProbe(ctx context.Context) {
 		_, err = s.store.CallPeer(ctx, peer, opAnnounce, body)
 	}
 	if err != nil {
-		s.log.Debug("could not tell the leader this node's addresses yet", "error", err)
+		s.log.Debug("could not send this node's addresses to the leader yet", "error", err)
 		return
 	}
 	s.loop.lastAccepted = time.Now()
@@ -106,7 +106,8 @@ func (s *Service) handleAnnounce(ctx context.Context, from string, body []byte) 
 	}
 	m := membership.Member(from)
 	if m == nil || m.Removed {
-		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "not a member"}
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "the sending node isn't a member of the " +
+			"cluster"}
 	}
 	if m.Address == in.Address && m.APIAddress == in.APIAddress {
 		_, err := s.replica.LeasedView() // without a lease, this node's member list may be outdated too

@@ -94,16 +94,20 @@ func (s *Service) forwardChange(ctx context.Context, leader string, m *memberCha
 	case errors.Is(err, raftstore.ErrNotDelivered):
 		return fmt.Errorf("%w: %w", errs.NoLeader, replica.ErrForwarding)
 	case !errors.As(err, &refusal):
-		return errs.Errorf(errs.OutcomeUnknown, "the leader, node %s, did not answer; list the nodes before trying again", leader)
+		return errs.Errorf(errs.OutcomeUnknown,
+			"the leader, node %s, didn't respond; before you retry, check the result with 'signet operator raft list'",
+			leader)
 	case refusal.Code == replica.CodeNotProposed || refusal.Code == "not_ready" || refusal.Code == errs.NoLease.Code():
-		return errs.Errorf(errs.NoLeader, "the leader, node %s: %s", leader, refusal.Text)
+		return errs.Errorf(errs.NoLeader, "the leader, node %s, reported: %s", leader, refusal.Text)
 	}
 	for _, known := range []*errs.Error{errs.BadRequest, errs.NotFound, errs.Sealed, errs.Busy, errs.StorageFull, errs.AuditUnavailable, errs.IdempotencyMismatch, errs.ClusterLevel, errs.InvalidToken, errs.ApplicationBlocked} {
 		if refusal.Code == known.Code() {
 			return errs.Errorf(known, "%s", refusal.Text)
 		}
 	}
-	return errs.Errorf(errs.OutcomeUnknown, "the leader, node %s: %s; list the nodes before trying again", leader, refusal.Text)
+	return errs.Errorf(errs.OutcomeUnknown,
+		"the leader, node %s, reported: %s; before you retry, check the result with 'signet operator raft list'",
+		leader, refusal.Text)
 }
 
 // handleChange serves opMember. The forwarding member has already authenticated the caller, checked
@@ -125,7 +129,8 @@ func (s *Service) handleChange(ctx context.Context, from string, sealed []byte) 
 	}[m.Kind]
 	switch {
 	case operation == "":
-		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "this node does not know the change " + stateerr.Quote(m.Kind) + "; it may run a different version"}
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "the leader doesn't support the " +
+			"membership change " + stateerr.Quote(m.Kind) + "; it may run a different version"}
 	case !s.store.Leading():
 		return nil, &raftstore.PeerError{Code: replica.CodeNotProposed, Text: "this node is not the leader"}
 	}

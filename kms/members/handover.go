@@ -22,13 +22,15 @@ func (s *Service) handOverIfUnreachable(ctx context.Context) {
 		err := s.store.HandOver(transferCtx, better[i])
 		cancel()
 		if err != nil {
-			s.log.Warn("this node cannot grant leases, and could not transfer leadership", "why", reason, "to", better[i], "error", err)
+			s.log.Warn("most voters can't renew their leases with this leader, and the leadership transfer failed",
+				"why", reason, "to", better[i], "error", err)
 			return
 		}
-		s.log.Warn("this node cannot grant leases and transferred leadership", "why", reason, "to", better[i])
+		s.log.Warn("transferred leadership because most voters can't renew their leases with this node",
+			"why", reason, "to", better[i])
 		return
 	}
-	s.log.Warn("this node cannot grant leases, and no other voter can take over", "why", reason)
+	s.log.Warn("most voters can't renew their leases with this leader, and no other voter can take over", "why", reason)
 }
 
 const (

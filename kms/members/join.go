@@ -44,7 +44,8 @@ func (s *Service) WillVote() bool {
 	return m != nil && m.Suffrage == raftstore.Voter
 }
 
-var errHasState = errs.Errorf(errs.Initialized, "this node has cluster state already: join with an empty data directory")
+var errHasState = errs.Errorf(errs.Initialized,
+	"this node already belongs to a cluster: to join another one, start it with an empty data directory")
 
 func (s *Service) join(ctx context.Context, o node.Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
 	tokenID, secret, pin, err := parseJoinToken(token)
@@ -78,11 +79,12 @@ func (s *Service) join(ctx context.Context, o node.Origin, token string, send fu
 	case err != nil && evicted:
 		return errs.Errorf(errs.Busy, "a newer join request replaced this one before the cluster responded; try again")
 	case errors.Is(err, errs.InvalidCredentials):
-		return fmt.Errorf("%w; this node's id is %s", err, id.NodeID)
+		return fmt.Errorf("%w; this node's ID is %s", err, id.NodeID)
 	case err != nil:
 		return err
 	}
-	wrongCluster := errs.Errorf(errs.InvalidCredentials, "the responding node is not in the cluster that issued the join token: this node did not join")
+	wrongCluster := errs.Errorf(errs.InvalidCredentials, "this node did not join, because the node that responded is "+
+		"not in the cluster that issued the join token; check the leader's address")
 	if !hmac.Equal(resp.Proof, resp.proof(key, req)) {
 		return wrongCluster
 	}

@@ -33,7 +33,8 @@ func (s *Service) CreateStandingJoinToken(ctx context.Context, c *node.Call, req
 		switch ttl := req.TTL.Value; {
 		case err != nil || ttl == 0:
 		case ttl < time.Minute || ttl > maxStandingTTL:
-			err = fmt.Errorf("%w: a standing join token's ttl must be a minute to ten years, not %v; without one it does not expire", errs.BadRequest, ttl)
+			err = fmt.Errorf("%w: a standing join token's ttl must be between one minute and ten years, not %v; omit "+
+				"ttl for a token that doesn't expire", errs.BadRequest, ttl)
 		default:
 			t.Expire = now.Add(ttl).UnixNano()
 		}
@@ -54,9 +55,11 @@ func (s *Service) standingTerms(field string, nodes []string, replicas bool) (t 
 	}
 	switch {
 	case len(nodes) == 0 || slices.ContainsFunc(nodes, func(id string) bool { return !memberID.MatchString(id) }):
-		err = fmt.Errorf("%w: %s must list the node_id of each node: %s", errs.BadRequest, field, memberIDRule)
+		err = fmt.Errorf("%w: %s must list one or more node IDs, each consisting of %s",
+			errs.BadRequest, field, memberIDRule)
 	case len(t.Nodes) > limit:
-		err = fmt.Errorf("%w: %s lists %d nodes, and a standing join token is for at most %d voters, or %d replicas", errs.BadRequest, field, len(t.Nodes), maxVoters, maxStandingReplicas)
+		err = fmt.Errorf("%w: %s lists %d nodes, but a standing join token can list at most %d voters or %d replicas",
+			errs.BadRequest, field, len(t.Nodes), maxVoters, maxStandingReplicas)
 	case s.cfg.Store.Listen == "":
 		err = errNoClusterPort
 	}
@@ -71,7 +74,8 @@ func (s *Service) FirstJoinToken(nodes []string) (*clusterstate.JoinToken, error
 	case err != nil:
 		return nil, err
 	case !slices.Contains(nodes, self):
-		return nil, fmt.Errorf("%w: join_nodes must list this node too, so that it can come back after the loss of its disk: its node_id is %s", errs.BadRequest, self)
+		return nil, fmt.Errorf("%w: join_nodes must list this node too, so that it can rejoin if it loses its disk: "+
+			"its node_id is %s", errs.BadRequest, self)
 	case machine.BuildLevel() < stored.PlatformLevel:
 		return nil, errs.Errorf(errs.ClusterLevel, "a standing join token needs feature level %d", stored.PlatformLevel)
 	}
@@ -95,10 +99,12 @@ func checkStanding(t *clusterstate.JoinToken, req *AdmitRequest, m *raftstore.Me
 	current := m != nil && m.Incarnation == req.Incarnation
 	switch {
 	case !slices.Contains(t.Nodes, req.NodeID):
-		return errs.Errorf(errs.InvalidCredentials, "the standing join token %s is not for this node: it never listed the node's id, "+
-			"or an operator has removed the node since; create a new token with 'signet operator raft join-token --standing'", t.ID)
+		return errs.Errorf(errs.InvalidCredentials, "the standing join token %s is not for this node: it never "+
+			"listed the node's ID, or an operator has since removed the node; create a new token with "+
+			"'signet operator raft join-token --standing NODE_ID'", t.ID)
 	case current && m.Removed, !current && slices.Contains(t.Admitted, req.Incarnation): // the latter may be a recorded request
-		return errs.Errorf(errs.InvalidCredentials, "this data directory is that of a node that was removed or replaced: start with an empty one")
+		return errs.Errorf(errs.InvalidCredentials, "this data directory belongs to a node that was removed or "+
+			"replaced: to rejoin, start the node with an empty data directory")
 	}
 	return nil
 }
@@ -114,14 +120,16 @@ func (s *Service) awaited(nodeID string) bool {
 // replacementAdvice tells an operator how another node can take a member's ID.
 func (s *Service) replacementAdvice(nodeID string) string {
 	if s.awaited(nodeID) {
-		return "a standing join token lists it, so to replace it, stop it and start an empty node with that token; " +
-			"if you no longer have the token, create one with 'signet operator raft join-token --standing'"
+		return "to replace that node, stop it, and start the new one with an empty data directory and the existing " +
+			"standing join token; if you no longer have the token, create one with " +
+			"'signet operator raft join-token --standing NODE_ID'"
 	}
-	return "remove it first, or choose another id"
+	return "remove it first with 'signet operator raft remove NODE_ID', or choose another node ID"
 }
 
 // warnOfDismissal tells the caller that removing a node took it off the standing join tokens.
 func warnOfDismissal(c *node.Call, nodeID string) {
-	c.WarnMinor(fmt.Sprintf("existing standing join tokens no longer admit node %s; to bring it back, "+
-		"create a new token with 'signet operator raft join-token --standing', and start the node with that token and an empty data directory", nodeID))
+	c.WarnMinor(fmt.Sprintf("existing standing join tokens no longer work for node %s; to add it again, create a new "+
+		"token with 'signet operator raft join-token --standing NODE_ID', and start the node with that token and an "+
+		"empty data directory", nodeID))
 }

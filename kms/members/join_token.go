@@ -47,13 +47,16 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 		ttl := cmp.Or(req.TTL.Value, joinTokenTTL)
 		switch m := membership.Member(req.NodeID); {
 		case !memberID.MatchString(req.NodeID):
-			err = fmt.Errorf("%w: node_id must be the id of the joining node: %s", errs.BadRequest, memberIDRule)
+			err = fmt.Errorf("%w: node_id must be the ID of the joining node, consisting of %s",
+				errs.BadRequest, memberIDRule)
 		case ttl < time.Minute || ttl > maxJoinTokenTTL:
-			err = fmt.Errorf("%w: a join token's ttl must be a minute to a day, not %v", errs.BadRequest, ttl)
+			err = fmt.Errorf("%w: a join token's ttl must be between one minute and one day, not %v",
+				errs.BadRequest, ttl)
 		case s.cfg.Store.Listen == "":
 			err = errNoClusterPort
 		case m != nil && !m.Removed:
-			err = fmt.Errorf("%w: node %s is a member already; %s", errs.BadRequest, req.NodeID, s.replacementAdvice(req.NodeID))
+			err = fmt.Errorf("%w: node %s is already in the cluster; %s",
+				errs.BadRequest, req.NodeID, s.replacementAdvice(req.NodeID))
 		case !req.NonVoter.Value:
 			err = checkVoterLimit(membership, req.NodeID)
 		}
@@ -65,7 +68,8 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 	return &wire.JoinTokenData{JoinToken: text, ID: t.ID, NodeID: t.NodeID, NonVoter: req.NonVoter.Value, ExpiresAt: expiryOf(t)}, nil
 }
 
-var errNoClusterPort = fmt.Errorf("%w: this cluster has no cluster port: set cluster_addr on its node and start it again", errs.BadRequest)
+var errNoClusterPort = fmt.Errorf("%w: no other node can join because this node has no cluster port: set "+
+	"cluster_addr in its configuration, and restart it", errs.BadRequest)
 
 // createJoinToken stores a token with the nodes, role and expiry that terms returns, and returns it with its text.
 func (s *Service) createJoinToken(ctx context.Context, c *node.Call, operation string, terms func(*raftstore.MemberList, time.Time) (clusterstate.JoinToken, error)) (t clusterstate.JoinToken, text wire.Secret, err error) {
@@ -90,7 +94,8 @@ func (s *Service) createJoinToken(ctx context.Context, c *node.Call, operation s
 		return &clusterstate.CreateJoinToken{Token: t}, nil
 	})
 	if err == nil && (t.ID == "" || c.Replayed) {
-		err = errs.Errorf(errs.IdempotencySpent, "this request was already carried out, and its join token is shown once: use a new idempotency key to get another")
+		err = errs.Errorf(errs.IdempotencySpent, "this request already created a join token, which can't be shown "+
+			"again: use a new idempotency key to create another")
 	}
 	if err == nil {
 		err = s.node.ConfirmSecret(c, "join token")
@@ -159,13 +164,13 @@ func joinHash(id string, secret []byte) []byte {
 // parseJoinToken splits a join token into its id, its secret and the pinned hash of the CA's key.
 func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err error) {
 	token = savedtext.Secret(token)
-	why := "it was cut or changed"
+	why := "it was truncated or changed"
 	switch kind := seal.Identify(token); {
 	case strings.HasPrefix(token, joinTokenPrefix+"."):
 	case kind != "":
 		why = "this is " + kind
 	case joinTokenID.MatchString(token):
-		why = "this is only the id of one"
+		why = "this is a join token's ID, not the token itself"
 	default:
 		why = "it must begin with " + joinTokenPrefix
 	}
@@ -231,14 +236,17 @@ func missingJoinToken(c *node.Call, id string) error {
 	for _, t := range c.View.Membership.JoinTokens {
 		switch {
 		case t.NodeID == id || slices.Contains(t.Nodes, id):
-			return fmt.Errorf("%w: no join token %s: that is the id of a node, whose join token has the id %s", errs.NotFound, stateerr.Quote(id), t.ID)
+			return fmt.Errorf("%w: no join token %s: that is a node ID; the ID of that node's join token is %s",
+				errs.NotFound, stateerr.Quote(id), t.ID)
 		case strings.HasPrefix(id, joinTokenPrefix+"."+t.ID+"."):
-			return fmt.Errorf("%w: this is the join token itself: revoke it by its id, which is its second part", errs.NotFound)
+			return fmt.Errorf("%w: this is the join token itself, not its ID: find the ID with "+
+				"'signet operator raft join-tokens'", errs.NotFound)
 		}
 	}
 	if !joinTokenID.MatchString(id) {
-		return fmt.Errorf("%w: no join token %s: an id has 12 letters and digits", errs.NotFound, stateerr.Quote(id))
+		return fmt.Errorf("%w: no join token %s: a join token's ID has 12 letters and digits",
+			errs.NotFound, stateerr.Quote(id))
 	}
-	c.WarnMinor("there is no join token with this id: it has expired or was revoked, or the id is mistyped")
+	c.WarnMinor("there is no join token with this ID: it has expired or was revoked, or the ID is mistyped")
 	return nil
 }

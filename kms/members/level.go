@@ -29,7 +29,8 @@ func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 	if level <= v.Membership.Level {
 		if text := strings.Join(old, ", "); text != s.loop.levelBlockers {
 			s.loop.levelBlockers = text
-			s.log.Warn("the feature level of the cluster stays until every node is upgraded, or removed", "level", v.Membership.Level, "of_this_build", machine.BuildLevel(), "waits_for", text)
+			s.log.Warn("new features stay disabled until every node is upgraded or removed",
+				"level", v.Membership.Level, "of_this_build", machine.BuildLevel(), "waits_for", text)
 		}
 		return nil
 	}
@@ -40,7 +41,7 @@ func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 		return s.attachMembership(&next, &state.SetClusterLevel{Level: level, Version: next.Version})
 	})
 	if err == nil {
-		s.log.Info("the feature level of the cluster was raised: older builds can no longer participate", "level", level)
+		s.log.Info("cluster feature level raised; nodes can no longer run older releases", "level", level)
 	}
 	return err
 }

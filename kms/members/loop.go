@@ -57,7 +57,7 @@ func (s *Service) Run(ctx context.Context) {
 		if err := s.proposer.OpenEpoch(ctx); err == nil {
 			s.node.WakeScheduler() // scheduled tasks may have become due while there was no leader
 		} else if ctx.Err() == nil {
-			s.log.Warn("could not take up leadership, trying again", "error", err)
+			s.log.Warn("elected as leader, but can't accept writes yet; retrying", "error", err)
 			s.transferIfUnfit(ctx)
 			if !errors.Is(translate.Error(err), errs.NoLeader) { // back off after any error other than lost leadership
 				clock.Sleep(ctx, time.Second)

@@ -19,7 +19,7 @@ func (s *Service) Collector() prometheus.Collector {
 
 func (s *Service) nodeStalled() prometheus.Collector {
 	desc := prometheus.NewDesc("signet_node_stalled",
-		"1 while a node can't write the log or backup in `cause`. The leader also reports the other nodes' stalls.",
+		"1 if a node can't write the log or backup that the cause label names. The leader also reports this for the other nodes.",
 		[]string{"node_id", "cause"}, nil)
 	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
 		self := s.store.Identity().NodeID

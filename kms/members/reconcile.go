@@ -76,7 +76,7 @@ func (s *Service) reconcile(ctx context.Context) {
 	}
 	if err := errs.First(s.ensureRecovered(ctx), s.ensureCA(ctx)); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errs.NoLeader) {
-			s.log.Warn("could not set the cluster port up, trying again", "error", err)
+			s.log.Warn("could not set up the cluster port; retrying", "error", err)
 		}
 		return
 	}

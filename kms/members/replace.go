@@ -36,7 +36,8 @@ func (s *Service) removePredecessor(ctx context.Context, o node.Origin, t *clust
 	if err := s.removeSilent(ctx, c, change, "it does not answer, and a node with its id and other data asks to join"); err != nil {
 		return err
 	}
-	s.log.Warn("a silent node was removed, so that a node with its id and other data can join", "node", old.NodeID, "join_token", t.ID, "remote", o.Remote)
+	s.log.Warn("removed an unreachable node so that its replacement can join",
+		"node", old.NodeID, "join_token", t.ID, "remote", o.Remote)
 	return nil
 }
 
@@ -45,7 +46,8 @@ func (s *Service) removePredecessor(ctx context.Context, o node.Origin, t *clust
 func (s *Service) checkSilent(ctx context.Context, m *raftstore.Member, silence time.Duration) error {
 	polled := s.autopilot.published.Load()
 	if polled == nil { // the leader polls only after it has committed the removals of a quorum recovery
-		return errs.Errorf(errs.NoLeader, "the leader has not polled the members yet; try again shortly")
+		return errs.Errorf(errs.NoLeader,
+			"the new leader hasn't checked the other nodes' health yet; try again shortly")
 	}
 	_, inRaft, _, err := s.otherVoters(m.NodeID)
 	if err != nil {
@@ -60,7 +62,8 @@ func (s *Service) checkSilent(ctx context.Context, m *raftstore.Member, silence 
 	if silent && s.replica.StatusOf(ctx, m.NodeID, false) == nil {
 		return nil
 	}
-	return errs.Errorf(errs.BadRequest, "node %s is a member already, with other data, and is replaced only when it has not answered the leader for %v", m.NodeID, silence)
+	return errs.Errorf(errs.BadRequest, "node %s is already in the cluster with a different data directory, and can "+
+		"be replaced only after it has been unreachable for %v; stop the old node, and wait", m.NodeID, silence)
 }
 
 // removeSilent removes a member on the leader's own judgement, with the audit records of RemoveMember.

@@ -58,7 +58,8 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 		return s.node.Finish(c, a, err)
 	}
 	if kind == memberRemove && nodeID == s.store.Identity().NodeID {
-		err := fmt.Errorf("%w: node %s is the one that was asked, and cannot remove itself: ask another node of the cluster", errs.BadRequest, nodeID)
+		err := fmt.Errorf("%w: node %s is the one that was asked, and cannot remove itself: send the request to "+
+			"another node of the cluster", errs.BadRequest, nodeID)
 		return errs.First(s.node.Record(a, err), errs.InField("server_id", err)) // the CLI then asks another node
 	}
 	id := random.ProposalID()

@@ -32,7 +32,7 @@ func (s *Service) transferTo(ctx context.Context, nodeID string) error {
 	case nodeID == own:
 		return fmt.Errorf("%w: node %s is already the leader", errs.BadRequest, nodeID)
 	case len(others) == 0:
-		return fmt.Errorf("%w: there is no other voter to take over", errs.BadRequest)
+		return fmt.Errorf("%w: can't transfer leadership because there is no other voter to take over", errs.BadRequest)
 	}
 	to, err := s.successor(ctx, others, nodeID)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 		}
 		switch {
 		case st == nil:
-			reason = "node " + id + " does not answer"
+			reason = "node " + id + " isn't responding"
 		case st.Sealed:
 			reason = "node " + id + " is sealed: unseal it first"
 		case !st.Healthy && len(st.Stalls) > 0:
@@ -79,7 +79,9 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 	}
 	if membership, err := s.machine.Membership(); err == nil {
 		if m := membership.Member(wanted); m != nil && !m.Removed {
-			return "", fmt.Errorf("%w: node %s has no vote: it gets one when it has caught up, unless it is a replica, which must be promoted first", errs.BadRequest, wanted)
+			return "", fmt.Errorf("%w: node %s can't become the leader because it isn't a voter: wait for a new node "+
+				"to catch up, or promote a replica with 'signet operator raft promote NODE_ID'",
+				errs.BadRequest, wanted)
 		}
 	}
 	return "", s.unknownMember(wanted)

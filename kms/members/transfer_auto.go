@@ -68,7 +68,8 @@ func (s *Service) planTransfer() transferPlan {
 	}
 	if time.Since(p.wrongClockSince) >= raftstore.LongestLease && time.Since(p.lastClockWarning) >= clockWarningInterval {
 		p.lastClockWarning = time.Now()
-		s.log.Warn("this leader cannot write and knows of no voter with a correct clock", "why", clockErr)
+		s.log.Warn("this leader rejects writes because its clock seems wrong, and it has found no voter with a "+
+			"correct clock to take over", "why", clockErr)
 	}
 	if all || time.Since(p.wrongClockSince) < roundRobinAfter {
 		return transferPlan{}
@@ -109,7 +110,7 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 			return false
 		}
 		s.loop.lastSuccessor = to
-		s.log.Warn("this node cannot lead and transferred leadership", "why", plan.reason, "to", to)
+		s.log.Warn("transferred leadership because this node can't handle writes", "why", plan.reason, "to", to)
 		return true
 	}
 	var lastResort []string
@@ -131,7 +132,7 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 	if slices.ContainsFunc(lastResort, transfer) || s.store.LogFault() != nil {
 		return
 	}
-	s.log.Warn("this node cannot lead, and no other voter can take over", "why", plan.reason)
+	s.log.Warn("this leader can't handle writes, and no other voter can take over", "why", plan.reason)
 }
 
 // raftLogWorks reports whether this node's raft log can take part in a transfer. If the audit log is stalled, it tests
@@ -190,4 +191,4 @@ const (
 	clockWarningInterval = time.Minute
 )
 
-var errSlowLog = errors.New("every write to its log has taken half a second or more for a while")
+var errSlowLog = errors.New("the disk is slow: every recent write to the Raft log took half a second or more")

@@ -172,7 +172,9 @@ func sizeWarning(st *state.State, size int64, level uint64) string {
 	if err := st.Restorable(&used); err != nil || int64(used) <= limit {
 		return ""
 	}
-	return fmt.Sprintf("its state is %d bytes long, and a running cluster can restore at most %d; a restore into an empty data directory has no limit: see 'signet operator snapshot restore --config'", used, limit)
+	return fmt.Sprintf("the backup contains %d bytes of data, but a running cluster can restore at most %d; a "+
+		"restore into an empty data directory has no limit: use "+
+		"'signet operator snapshot restore FILE --config CONFIG'", used, limit)
 }
 
 // byteCounter is a writer that counts and discards its input.

@@ -113,13 +113,13 @@ func (r *DisasterRestore) inspect(from io.Reader) error {
 		return err
 	}
 	if r.record, err = seal.ParseRecord(b.Seal); err != nil {
-		return errs.Errorf(errs.BadSnapshot, "its seal record is damaged")
+		return errs.Errorf(errs.BadSnapshot, "the backup's seal record is damaged; use another backup")
 	}
 	if r.record.ClusterID != b.Meta.ClusterID {
-		return errs.Errorf(errs.BadSnapshot, "its seal record belongs to another cluster")
+		return errs.Errorf(errs.BadSnapshot, "the backup's seal record belongs to another cluster; use another backup")
 	}
 	if r.membership, err = raftstore.ParseMemberList(b.Roster); err != nil {
-		return errs.Errorf(errs.BadSnapshot, "its list of members is damaged")
+		return errs.Errorf(errs.BadSnapshot, "the backup's list of nodes is damaged; use another backup")
 	}
 	r.meta = b.Meta
 	r.info = BackupFile{SHA256: sum.Sum(nil), Meta: *b.Meta, Record: r.record}
@@ -200,7 +200,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	case accept == (r.tombstones != nil):
 		return nil, errs.Errorf(errs.BadRequest, "either supply tombstones or accept that revocations and deletions since the backup are undone, but not both")
 	}
-	in, err := r.rewind("opening the backup")
+	in, err := r.rewind("decrypting the backup")
 	if err != nil {
 		return nil, err
 	}
@@ -211,10 +211,11 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 		return nil, err
 	}
 	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // the file changed since NewDisasterRestore read it
-		return nil, errs.Errorf(errs.BadSnapshot, "it changed while it was read")
+		return nil, errs.Errorf(errs.BadSnapshot, "the backup file changed while it was being read; try again")
 	}
 	if level := b.state.Membership.Level; level > machine.BuildLevel() {
-		return nil, errs.Errorf(errs.ClusterLevel, "the backup is from a cluster at feature level %d, and this build knows levels up to %d: use a later version", level, machine.BuildLevel())
+		return nil, errs.Errorf(errs.ClusterLevel, "the backup is from a cluster at feature level %d, but this "+
+			"release supports only levels up to %d: use a later version of Signet", level, machine.BuildLevel())
 	}
 	r.state = b.state
 	if r.tombstones != nil {

@@ -62,11 +62,13 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 		return nil, errs.First(s.node.Record(a, o.ParseError), o.ParseError)
 	}
 	if c.Token.Batch() != nil {
-		return nil, s.node.Finish(c, a, errs.Errorf(errs.BadRequest, "a restore ends every batch token, and would lock this caller out: use a service token"))
+		return nil, s.node.Finish(c, a, errs.Errorf(errs.BadRequest, "can't restore with a batch token, because a "+
+			"restore revokes all batch tokens and would lock you out: use a service token"))
 	}
 	// Read one backup at a time, because reading one loads all of its state into memory.
 	if !s.readingBackup.TryLock() {
-		err := errs.Errorf(errs.Busy, "another snapshot is being read on this node; try again when that is done")
+		err := errs.Errorf(errs.Busy,
+			"this node is already verifying or restoring another backup; try again when that is done")
 		return nil, errs.First(s.node.Record(a, err), err)
 	}
 	defer s.readingBackup.Unlock()
@@ -179,8 +181,9 @@ func (j *restoreJob) reauthorize(ctx context.Context) error {
 // explain turns stateerr.ErrOldGeneration into an error with advice for the operator.
 func (j *restoreJob) explain(err error) error {
 	if errors.Is(err, stateerr.ErrOldGeneration) {
-		return errs.Errorf(errs.BadSnapshot, "it is from generation %d, but the cluster was restored since and is at generation %d; "+
-			"force the restore to use it anyway (preview that with: signet operator snapshot restore FILE --force --dry-run)",
+		return errs.Errorf(errs.BadSnapshot, "the backup is from restore generation %d, but the cluster was restored "+
+			"since then and is at generation %d; to use the backup anyway, force the restore (preview that with: "+
+			"signet operator snapshot restore FILE --force --dry-run)",
 			j.b.state.Generation, j.c.View.Generation)
 	}
 	return err
@@ -277,7 +280,8 @@ func (j *restoreJob) stage(ctx context.Context, id []byte) error {
 		err := j.stageOne(ctx, &clusterstate.StageRestore{ID: id, Number: uint32(i), Of: uint32(len(j.pieces)), Data: piece})
 		switch {
 		case ctx.Err() != nil:
-			return errs.Errorf(errs.Busy, "the request ended while the restore was being prepared; nothing was changed")
+			return errs.Errorf(errs.Busy,
+				"the request was canceled while the restore was being prepared; nothing was changed")
 		case errors.Is(err, errs.OutcomeUnknown):
 			return errs.Errorf(errs.NoLeader, "the cluster lost its leader while the restore was being prepared; nothing was changed, try again")
 		case err != nil:
@@ -300,7 +304,7 @@ func (j *restoreJob) abort(ctx context.Context, id []byte) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	if _, err := j.s.proposer.Propose(ctx, random.ProposalID(), &clusterstate.AbortRestore{ID: id}); err != nil {
-		j.s.log.Warn("could not discard the staged restore; it will expire", "error", err)
+		j.s.log.Warn("could not discard the data of an unfinished restore; it will expire automatically", "error", err)
 	}
 }
 

@@ -57,9 +57,13 @@ func restoreAdvice(before, after, backup *state.State) (warnings []string) {
 	warn(keys, "a restore does not bring back deleted keys: %s; use 'signet key undelete' before their grace period ends")
 	warn(issuers, "a restore does not bring back deleted issuers: %s; use 'signet issuer undelete' before their grace period ends")
 	warn(slices.Compact(mounts), "a restore does not bring back disabled engines: %s; use 'signet mount undelete' before their grace period ends")
-	warn(waiting, "versions from before the cluster was rebuilt come back suspended: %s; enable them with 'signet operator snapshot enable'")
-	warn(displaced, "lost keys do not come back once another key has their name: %s; to use them, rebuild a separate cluster from this backup")
-	warn(slices.Compact(pathTaken), "lost engines do not come back while another mount has their path: %s; move that mount away and restore again, or rebuild a separate cluster from this backup")
-	warn(urlTaken, "lost issuers do not come back while another issuer has their URL: %s; destroy that one and restore again, or rebuild a separate cluster from this backup")
+	warn(waiting, "key versions from before the disaster recovery are restored as suspended: %s; enable them with "+
+		"'signet operator snapshot enable NAME'")
+	warn(displaced, "these keys can't be restored because newer keys have the same names: %s; to use them, restore "+
+		"this backup into a separate cluster")
+	warn(slices.Compact(pathTaken), "these engines can't be restored because other mounts have the same paths: %s; "+
+		"move those mounts and restore again, or restore this backup into a separate cluster")
+	warn(urlTaken, "these issuers can't be restored because other issuers have the same URLs: %s; restore this "+
+		"backup into a separate cluster, or, if you don't need the other issuers, destroy them and restore again")
 	return warnings
 }

@@ -41,7 +41,8 @@ func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.RestoredKey) (*wire.RestoredKey, error) {
 	op := node.Operation{Name: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}
 	if req.Issuer != "" || req.Versions != 0 {
-		return nil, s.node.Refuse(c, op, errs.Errorf(errs.BadRequest, "send only mount and name: all versions of the key that the restore suspended are enabled"))
+		return nil, s.node.Refuse(c, op, errs.Errorf(errs.BadRequest, "send only mount and name, not issuer or "+
+			"versions: this request always enables all versions of the key that the restore suspended"))
 	}
 	ref := transit.KeyRef{Mount: cmp.Or(req.Mount, "transit"), Name: req.Name}
 	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {

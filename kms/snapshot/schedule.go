@@ -85,17 +85,17 @@ func (s *Service) followSchedule(ctx context.Context) {
 		case errors.Is(err, errNothingNew): // the existing backup is still current
 			s.attempts.succeeded(name, began)
 			s.scheduled.lastTime.Store(last.Unix())
-			s.log.Debug("nothing changed since the last scheduled snapshot", "file", name)
+			s.log.Debug("skipped a scheduled backup because nothing has changed", "file", name)
 		case err == nil:
 			s.attempts.succeeded(name, began)
 			s.scheduled.succeeded.Add(1)
 			s.scheduled.lastTime.Store(last.Unix())
 			s.scheduled.size.Store(size)
-			s.log.Info("a scheduled snapshot is on disk", "file", name, "bytes", size)
+			s.log.Info("scheduled backup saved", "file", name, "bytes", size)
 		case ctx.Err() == nil && !errors.Is(err, errs.Sealed):
 			s.attempts.failed(s.store.Identity().NodeID, err)
 			s.scheduled.failed.Add(1)
-			s.log.Error("a scheduled snapshot failed, and will be tried again", "error", err)
+			s.log.Error("scheduled backup failed; retrying later", "error", err)
 			last = last.Add(-max(0, plan.Every-scheduleRetry))
 		}
 	}
@@ -138,20 +138,20 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 		return "", 0, err
 	}
 	if warning != "" {
-		s.log.Warn("a scheduled snapshot cannot be restored into the running cluster", "file", name, "reason", warning)
+		s.log.Warn("scheduled backup is too large to restore into a running cluster", "file", name, "reason", warning)
 	}
 	return name, size, s.prune(dir, name, b.meta.ClusterID)
 }
 
 // errNothingNew means that the current state has already been backed up.
-var errNothingNew = errors.New("there is a backup of this state")
+var errNothingNew = errors.New("nothing has changed since the last backup")
 
 func (s *scheduleStats) collectors() []prometheus.Collector {
 	return []prometheus.Collector{
-		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "signet_snapshots_total", Help: "Scheduled snapshots that this node has written."}, func() float64 { return float64(s.succeeded.Load()) }),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "signet_snapshot_failures_total", Help: "Scheduled snapshots that failed on this node."}, func() float64 { return float64(s.failed.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_success_timestamp_seconds", Help: "When this node last wrote a scheduled snapshot; 0 if none since it started."}, func() float64 { return float64(s.lastTime.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_size_bytes", Help: "Size of the last scheduled snapshot."}, func() float64 { return float64(s.size.Load()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "signet_snapshots_total", Help: "Scheduled backups that this node has saved."}, func() float64 { return float64(s.succeeded.Load()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "signet_snapshot_failures_total", Help: "Scheduled backups that failed on this node."}, func() float64 { return float64(s.failed.Load()) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_success_timestamp_seconds", Help: "When this node last saved a scheduled backup, or 0 if it has saved none since it started."}, func() float64 { return float64(s.lastTime.Load()) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_size_bytes", Help: "Size of the last scheduled backup."}, func() float64 { return float64(s.size.Load()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_too_long", Help: "1 if the state is too large to restore into the running cluster; a restore into an empty data directory still works."}, func() float64 {
 			if s.tooLong.Load() {
 				return 1

@@ -79,7 +79,7 @@ func writeVerified(path string, write func(io.Writer) error, read func(io.Reader
 		return 0, err
 	}
 	if err := read(f); err != nil {
-		return 0, fmt.Errorf("cannot read back the written file: %w", err)
+		return 0, fmt.Errorf("can't verify the backup file after writing it: %w", err)
 	}
 	if size, err = f.Seek(0, io.SeekEnd); err != nil {
 		return 0, err

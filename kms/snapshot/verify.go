@@ -30,7 +30,8 @@ func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport,
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-verify", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 		// Read one backup at a time, since each holds a whole state in memory.
 		if !s.readingBackup.TryLock() {
-			return errs.Errorf(errs.Busy, "another snapshot is being read on this node; try again when that is done")
+			return errs.Errorf(errs.Busy,
+				"this node is already verifying or restoring another backup; try again when that is done")
 		}
 		defer s.readingBackup.Unlock()
 		b, err := s.openBackup(r, c.View.Cluster.ID)
@@ -98,7 +99,9 @@ func readBackup(r io.Reader, bar *barrier.Barrier, clusterID string) (*openedBac
 		return nil, err
 	}
 	if b.Meta.ClusterID != clusterID {
-		return nil, errs.Errorf(errs.BadSnapshot, "it is a backup of the cluster %s, and this is %s; a backup of another cluster can only be restored into an empty cluster", quoteID(b.Meta.ClusterID), clusterID)
+		return nil, errs.Errorf(errs.BadSnapshot, "this is a backup of the cluster %s, but this cluster is %s; a "+
+			"backup of another cluster can only be restored into an empty data directory, with "+
+			"'signet operator snapshot restore FILE --config CONFIG'", quoteID(b.Meta.ClusterID), clusterID)
 	}
 	sealed, err := bar.OpenStream(b, stateName(b.Meta))
 	if err != nil {
@@ -121,7 +124,8 @@ func readBackup(r io.Reader, bar *barrier.Barrier, clusterID string) (*openedBac
 		return nil, err
 	}
 	if !bytes.Equal(signed, sums.Sums) {
-		return nil, errs.Errorf(errs.BadSnapshot, "its files do not match the authenticated checksums")
+		return nil, errs.Errorf(errs.BadSnapshot,
+			"the backup was modified: its files do not match the authenticated checksums")
 	}
 	record, err := checkMetadata(b, st)
 	if err != nil {
@@ -135,16 +139,16 @@ func readBackup(r io.Reader, bar *barrier.Barrier, clusterID string) (*openedBac
 func checkMetadata(b *backup.Reader, st *state.State) (*seal.Record, error) {
 	record, err := seal.ParseRecord(b.Seal)
 	if err != nil {
-		return nil, errs.Errorf(errs.BadSnapshot, "its seal record is damaged")
+		return nil, errs.Errorf(errs.BadSnapshot, "the backup's seal record is damaged; use another backup")
 	}
 	membership, err := raftstore.ParseMemberList(b.Roster)
 	if err != nil {
-		return nil, errs.Errorf(errs.BadSnapshot, "its list of members is damaged")
+		return nil, errs.Errorf(errs.BadSnapshot, "the backup's list of nodes is damaged; use another backup")
 	}
 	m := b.Meta
 	if record.ClusterID != m.ClusterID || st.Cluster.ID != m.ClusterID || st.Index != m.Index || st.Epoch != m.CommandEpoch ||
 		st.Seq != m.CommandSeq || st.Term != m.Term || st.Generation != m.Generation || st.Membership.Version != membership.Version || st.Time != m.Time.UnixNano() {
-		return nil, errs.Errorf(errs.BadSnapshot, "its state does not match its metadata")
+		return nil, errs.Errorf(errs.BadSnapshot, "the backup is damaged: its state does not match its metadata")
 	}
 	return record, nil
 }
@@ -178,13 +182,14 @@ func (w *sourceReader) classify(err error) error {
 	case errors.Is(err, barrier.ErrWiped):
 		return errs.Sealed
 	case errors.Is(err, barrier.ErrUnknownKeyVersion):
-		return errs.Errorf(errs.BadSnapshot, "it is encrypted under a barrier key version that this cluster does not have")
+		return errs.Errorf(errs.BadSnapshot,
+			"the backup is encrypted under a barrier key version that this cluster does not have")
 	case errors.Is(err, backup.ErrFormat):
 		return errs.Errorf(errs.BadSnapshot, "%v", err)
 	case errors.Is(err, barrier.ErrOpen), errors.Is(err, barrier.ErrFormat):
-		return errs.Errorf(errs.BadSnapshot, "it was changed, or another cluster wrote it: decryption failed")
+		return errs.Errorf(errs.BadSnapshot, "can't decrypt the backup: it was changed, or another cluster wrote it")
 	case errors.As(err, &corrupt):
-		return errs.Errorf(errs.BadSnapshot, "this build cannot decode its state: %v", corrupt)
+		return errs.Errorf(errs.BadSnapshot, "this release of Signet can't decode the backup's data: %v", corrupt)
 	}
 	return err
 }

@@ -37,7 +37,7 @@ func (c ClearRecord) Encode() []byte {
 func parseClear(b []byte) (ClearRecord, error) {
 	n, width := binary.Uvarint(b)
 	if width <= 0 || n == 0 || n > uint64(len(b)-width) {
-		return ClearRecord{}, errors.New("clear record is cut short")
+		return ClearRecord{}, errors.New("the unencrypted record in the Raft log entry is truncated")
 	}
 	body := b[width : width+int(n)]
 	return ClearRecord{Body: body, MAC: b[width+int(n):]}, nil
@@ -90,7 +90,7 @@ func AttachClear(n *state.Numbered, clearParts []logentry.Part) error {
 	case *clusterstate.SetMembership, *state.SetClusterLevel:
 		n.Command = &WithMembership{cmd, c}
 	default:
-		return errors.New("this command takes no clear record")
+		return errors.New("the Raft log entry contains an unencrypted record that its command doesn't allow")
 	}
 	return nil
 }

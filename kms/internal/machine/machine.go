@@ -110,7 +110,7 @@ func (m *Machine) readClearPart(p logentry.Part) error {
 			// A later seal record must keep the existing unseal shares valid. It is not adopted
 			// here: position.apply does that if the entry's command succeeds.
 			if err := parsed.SameShares(m.SharesRecord()); err != nil {
-				return fmt.Errorf("a second seal record: %w", err)
+				return fmt.Errorf("the Raft log contains an unexpected second seal record: %w", err)
 			}
 			m.newest.Store(parsed)
 			return nil
@@ -169,13 +169,15 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 	}
 	s := at.applier.State()
 	if s.Cluster.ID == "" {
-		return &raftstore.Fatal{Err: errors.New("the log holds a seal record but no genesis")}
+		return &raftstore.Fatal{Err: errors.New("the Raft log is damaged: it contains a seal record, but not the " +
+			"entry that initializes the cluster")}
 	}
 	if bar.KeyVersion() != s.Term {
 		return &raftstore.Fatal{Err: fmt.Errorf("the active barrier key version is %d in the seal record but %d in the state", bar.KeyVersion(), s.Term)}
 	}
 	if at.parsed.Revision != s.SealRevision {
-		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds wrappings of revision %d, the state has revision %d", at.parsed.Revision, s.SealRevision)}
+		return &raftstore.Fatal{Err: fmt.Errorf("the stored data is inconsistent: the auto-unseal settings have "+
+			"revision %d in the seal record but %d in the state", at.parsed.Revision, s.SealRevision)}
 	}
 	// Report the membership to onMembership at every unseal, even if it has not changed.
 	if at.unreported, err = raftstore.ParseMemberList(at.membership.Body); err != nil {
@@ -202,7 +204,7 @@ func (m *Machine) openBase(bar *barrier.Barrier) (*state.State, error) {
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
 	if s.Index != m.base.index || s.Epoch != m.base.epoch || s.Seq != m.base.seq {
-		return nil, errors.New("snapshot: the state does not match its label")
+		return nil, errors.New("the Raft snapshot is damaged: its state doesn't match its header")
 	}
 	return s, nil
 }

@@ -82,7 +82,8 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Pa
 	}
 	rotated, migrated := at.applier.Term() != keyVersion, at.applier.SealRevision() != revision
 	if rotated && migrated {
-		return nil, &stateerr.Corruption{Err: errors.New("one entry rotates the barrier and migrates the seal")}
+		return nil, &stateerr.Corruption{Err: errors.New("invalid Raft log entry: it both rotates the barrier key " +
+			"and migrates the seal")}
 	}
 	if rotated {
 		if err := at.adoptSealRecord(opened.Adopt, opened.Barrier(), parts); err != nil {
@@ -107,7 +108,7 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Pa
 func (at *position) adoptMembership(bar *barrier.Barrier, version uint64, parts []logentry.Part) error {
 	i := slices.IndexFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartMembership })
 	if i < 0 || slices.IndexFunc(parts[i+1:], func(p logentry.Part) bool { return p.Kind == logentry.PartMembership }) >= 0 {
-		return errors.New("the entry must have exactly one membership record")
+		return errors.New("invalid Raft log entry: it must contain exactly one member list")
 	}
 	c, err := parseClear(parts[i].Data)
 	if err != nil {
@@ -121,13 +122,14 @@ func (at *position) adoptMembership(bar *barrier.Barrier, version uint64, parts 
 		return err
 	}
 	if err := bar.VerifyMAC(MACMembership, c.Body, c.MAC); err != nil {
-		return fmt.Errorf("it was changed outside of the cluster: %w", err)
+		return fmt.Errorf("the member list was changed outside of the cluster: %w", err)
 	}
 	if parsed.Version != version {
-		return fmt.Errorf("the record has version %d", parsed.Version)
+		return fmt.Errorf("the member list in the Raft log entry has the unexpected version %d", parsed.Version)
 	}
 	if parsed.Level != at.applier.Level() {
-		return fmt.Errorf("the record has feature level %d, but the cluster is at %d", parsed.Level, at.applier.Level())
+		return fmt.Errorf("the member list has feature level %d, but the cluster is at level %d",
+			parsed.Level, at.applier.Level())
 	}
 	at.membership, at.unreported = c, parsed
 	return nil
@@ -162,7 +164,7 @@ func (at *position) adoptSealRecord(install func(*seal.Record) error, bar *barri
 			continue
 		}
 		if record.Body != nil {
-			return errors.New("the entry has two seal records")
+			return errors.New("the Raft log entry has two seal records")
 		}
 		var err error
 		if record, err = parseClear(p.Data); err != nil {
@@ -170,7 +172,7 @@ func (at *position) adoptSealRecord(install func(*seal.Record) error, bar *barri
 		}
 	}
 	if record.Body == nil {
-		return errors.New("the entry has no seal record")
+		return errors.New("the Raft log entry has no seal record")
 	}
 	parsed, err := seal.ParseRecord(record.Body)
 	if err != nil {
@@ -183,10 +185,11 @@ func (at *position) adoptSealRecord(install func(*seal.Record) error, bar *barri
 		return err
 	}
 	if keyVersion := bar.KeyVersion(); keyVersion != at.applier.Term() {
-		return fmt.Errorf("the seal record activates barrier key version %d", keyVersion)
+		return fmt.Errorf("the seal record activates barrier key version %d, which doesn't match the cluster's state",
+			keyVersion)
 	}
 	if parsed.Revision != at.applier.SealRevision() {
-		return fmt.Errorf("the seal record is of revision %d", parsed.Revision)
+		return fmt.Errorf("the seal record has revision %d, which doesn't match the cluster's state", parsed.Revision)
 	}
 	at.record, at.parsed = record, parsed
 	return nil

@@ -45,7 +45,7 @@ func parseRekey(parts []logentry.Part) (ClearRecord, *seal.Record, error) {
 	}
 	parsed, err := seal.ParseRecord(c.Body)
 	if err == nil && parsed.Rekey == nil {
-		err = errors.New("the seal record of a rekey entry describes no rekey")
+		err = errors.New("invalid Raft log entry for a rekey: its seal record lacks the rekey's details")
 	}
 	return c, parsed, err
 }

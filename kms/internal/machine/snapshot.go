@@ -208,7 +208,7 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 		switch kind {
 		case fieldSeal:
 			if m.record.Body != nil {
-				return errors.New("two seal records")
+				return errors.New("the file contains two seal records")
 			}
 			err = m.readClearPart(logentry.Part{Kind: logentry.PartSeal, Data: data})
 		case fieldMembership:
@@ -218,17 +218,18 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 		case fieldEntry:
 			index, width := binary.Uvarint(data)
 			if width <= 0 {
-				return errors.New("entry without an index")
+				return errors.New("the file contains a log entry without an index")
 			}
 			m.tail = append(m.tail, tailEntry{index, data[width:]})
 			err = m.scanEntry(index, data[width:])
 		case fieldEnd:
 			if _, err := r.ReadByte(); err != io.EOF {
-				return errors.New("data after the end")
+				return errors.New("the file has unexpected data after the end")
 			}
 			return nil
 		default:
-			return fmt.Errorf("field %d is unknown to this build", kind)
+			return fmt.Errorf("field %d is unknown to this release of Signet; a newer release may have written it",
+				kind)
 		}
 		if err != nil {
 			return err
@@ -266,7 +267,7 @@ func (m *Machine) scanEntry(index uint64, entry []byte) error {
 func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
 	kind, err := r.ReadByte()
 	if err != nil {
-		return 0, nil, errors.New("cut short")
+		return 0, nil, errors.New("the file is truncated")
 	}
 	n, err := binary.ReadUvarint(r)
 	if err != nil || n > maxSnapshotField {
@@ -274,7 +275,7 @@ func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
 	}
 	var buf blockBuffer // do not preallocate n bytes, because n may be corrupt
 	if _, err := io.CopyN(&buf, r, int64(n)); err != nil {
-		return 0, nil, errors.New("cut short")
+		return 0, nil, errors.New("the file is truncated")
 	}
 	return kind, &buf, nil
 }
@@ -283,12 +284,12 @@ func (b *sealedState) parseNumber(data []byte) error {
 	for _, to := range []*uint64{&b.epoch, &b.seq, &b.index} {
 		n, width := binary.Uvarint(data)
 		if width <= 0 {
-			return errors.New("state number is damaged")
+			return errors.New("the state's header is damaged")
 		}
 		*to, data = n, data[width:]
 	}
 	if len(data) != 0 {
-		return errors.New("state number is damaged")
+		return errors.New("the state's header is damaged")
 	}
 	return nil
 }
@@ -305,11 +306,11 @@ func (s *Snapshot) ReadBack(opened *seal.Opened) error {
 	}
 	separate, err := opened.OpenSeparately(m.SealRecord())
 	if err != nil {
-		return fmt.Errorf("the new snapshot cannot be unsealed: %w", err)
+		return fmt.Errorf("the new Raft snapshot can't be decrypted: %w", err)
 	}
 	defer separate.Wipe()
 	if err := m.Unseal(separate); err != nil {
-		return fmt.Errorf("the new snapshot cannot be unsealed: %w", err)
+		return fmt.Errorf("the new Raft snapshot can't be decrypted: %w", err)
 	}
 	return nil
 }

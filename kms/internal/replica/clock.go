@@ -23,10 +23,12 @@ func (r *Replica) CheckClock() error {
 	switch {
 	case off > MaxClockOffset:
 		return errs.WithSubcode(wire.SubcodeWrongClock,
-			errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it refuses writes and transfers leadership: correct its clock", off.Round(time.Second)))
+			errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it rejects writes and "+
+				"transfers leadership: correct its clock", off.Round(time.Second)))
 	case off < -MaxClockOffset:
 		return errs.WithSubcode(wire.SubcodeWrongClock,
-			errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it refuses writes and transfers leadership: correct its clock", -off.Round(time.Second)))
+			errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it rejects writes and "+
+				"transfers leadership: correct its clock", -off.Round(time.Second)))
 	}
 	return nil
 }
@@ -39,7 +41,8 @@ func (r *Replica) CheckedNow() int64 {
 	if jump := r.clockMonitor.observe(now); jump != 0 {
 		r.clockJumped.Store(true)
 		r.store.Leases().ForgetClocks()
-		r.log.Warn("the clock of this node jumped; nothing is destroyed for a while, and tokens may expire early or late: correct the clock", "by", jump)
+		r.log.Warn("system clock jumped; scheduled key destruction is paused, and tokens may expire early or late; "+
+			"check the clock", "by", jump)
 	}
 	return now.UnixNano()
 }

@@ -35,7 +35,7 @@ func (h localOutcome) result(b machine.BarrierWait) (machine.Applied, error) {
 // errBecameLeader means that this node became the leader while it was forwarding a command. The
 // command has not reached the raft log, so committing it locally cannot duplicate it. This error is
 // always joined with errs.NoLeader.
-var errBecameLeader = errors.New("this node leads now")
+var errBecameLeader = errors.New("this node became the leader while it was forwarding the write")
 
 // forwardedName is the associated data for encrypting forwarded commands. It differs from the name
 // used for raft log entries, so that a forwarded command, which has no sequence number yet, cannot
@@ -75,7 +75,8 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 		}
 		v := p.replica.View()
 		if v == nil {
-			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed during the write; the other nodes have applied or refused it")
+			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed during the write, which "+
+				"may or may not have taken effect; check on another node before you retry")
 		}
 		if v.Index >= resp.Index {
 			// The command may have been applied without its outcome being delivered yet: the state
@@ -85,7 +86,8 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 			case local := <-outcome:
 				return local.result(resp.Barrier)
 			default:
-				return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this node missed the outcome; read before trying again")
+				return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this "+
+					"node didn't receive the result; check whether it took effect before you retry")
 			}
 		}
 		select {
@@ -93,7 +95,8 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 		case local := <-outcome:
 			return local.result(resp.Barrier)
 		case <-ctx.Done():
-			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this node does not have the outcome yet; read before trying again")
+			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this "+
+				"node hasn't received the result yet; check whether it took effect before you retry")
 		}
 	}
 }
@@ -137,16 +140,16 @@ func LeaderError(err error, refusals ...*errs.Error) error {
 	case errors.Is(err, raftstore.ErrNotDelivered):
 		return fmt.Errorf("%w: %w", errs.NoLeader, ErrForwarding)
 	case !errors.As(err, &refusal):
-		return fmt.Errorf("%w: the leader did not answer", errs.OutcomeUnknown)
+		return fmt.Errorf("%w: the leader didn't respond", errs.OutcomeUnknown)
 	case refusal.Code == CodeNotProposed || refusal.Code == "not_ready":
 		return fmt.Errorf("%w: %s", errs.NoLeader, refusal.Text)
 	}
 	for _, known := range append([]*errs.Error{errs.Sealed, errs.NoLeader, errs.Busy, errs.StorageFull, errs.ClusterLevel}, refusals...) {
 		if refusal.Code == known.Code() {
-			return errs.Errorf(known, "the leader: %s", refusal.Text)
+			return errs.Errorf(known, "the leader reported: %s", refusal.Text)
 		}
 	}
-	return errs.Errorf(errs.OutcomeUnknown, "the leader: %s", refusal.Text)
+	return errs.Errorf(errs.OutcomeUnknown, "the leader reported: %s", refusal.Text)
 }
 
 // sealForwarded encrypts a command and encodes it as a message for the leader. Some commands carry
@@ -199,7 +202,7 @@ func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
 	}
 	i := slices.IndexFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartCommand })
 	if i != len(parts)-1 {
-		return nil, errors.New("a proposal must have exactly one command, as its last part")
+		return nil, errors.New("the forwarded write is malformed: it must end with exactly one command")
 	}
 	clear, err := p.OpenMessage(forwardedName, parts[i].Data)
 	if err != nil {
@@ -223,7 +226,8 @@ func (p *Proposer) handlePropose(ctx context.Context, _ string, message []byte) 
 	if corruption := (*stateerr.Corruption)(nil); errors.As(err, &corruption) {
 		// The command could not be decoded. The leader can decode every command that the cluster's
 		// feature level allows, so this one must come from a newer release.
-		return nil, PeerError(errs.Errorf(errs.ClusterLevel, "the leader does not know this change: %s", corruption.Err))
+		return nil, PeerError(errs.Errorf(errs.ClusterLevel,
+			"the leader doesn't support this write, and may need an upgrade: %s", corruption.Err))
 	}
 	if err != nil {
 		return nil, PeerError(err)

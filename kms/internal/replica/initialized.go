@@ -29,22 +29,23 @@ func (r *Replica) CheckInitialized() error {
 		return errRefused
 	}
 	// The command of release 0.5.0 retries on the words "has just started".
-	return errs.Errorf(errs.NoLeader, "the node has just started and has not replayed its log yet; try again shortly, "+
-		"and if this lasts, check that a majority of voters runs, sealed or not, and can reach this node's cluster_addr")
+	return errs.Errorf(errs.NoLeader, "the node has just started and has not replayed its log yet; try again "+
+		"shortly; if this continues, check that a quorum of voters is running and can reach this node's cluster_addr")
 }
 
 var errNotInitialized = errs.Errorf(errs.NotInitialized, "%s, or let this node join an existing cluster with 'signet operator raft join'", errs.NotInitialized)
 
 var errRemoved = errs.WithSubcode(wire.SubcodeRemoved,
-	errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; "+rejoinAdvice))
+	errs.Errorf(errs.NoLeader, "this node was removed from the cluster, so the other nodes reject it; "+rejoinAdvice))
 
 // errRefused is returned by a node whose peers reject it. While it was down, either it was removed
 // or the cluster was recovered without it. The node cannot tell which.
 var errRefused = errs.WithSubcode(wire.SubcodeRemoved,
-	errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there; "+rejoinAdvice))
+	errs.Errorf(errs.NoLeader, "the other nodes reject this node's certificate because it was removed, or the "+
+		"cluster was recovered without it; to confirm, run 'signet operator raft list' on another node; "+rejoinAdvice))
 
-const rejoinAdvice = "give it an empty data directory to join as a new node; " +
-	"it also needs a new join token, unless 'signet operator raft join-tokens' shows a standing one that still lists it"
+const rejoinAdvice = "to rejoin, start this node with an empty data directory and a new join token, or with a " +
+	"standing token that 'signet operator raft join-tokens' still lists for it"
 
 // refusedByPeers reports whether this node has no leader because its peers reject it, rather than
 // for lack of a quorum.
@@ -77,10 +78,10 @@ func (r *Replica) SetJoinError(why error) { r.joinError.Store(&why) }
 func (r *Replica) joining() error {
 	if why := r.joinError.Load(); why != nil {
 		return errs.WithSubcode(cmp.Or(errs.Subcode(*why), wire.SubcodeJoining), errs.Errorf(errs.NotInitialized,
-			"this node waits to join a cluster, and is not admitted: %s; it tries again by itself", (*why).Error()))
+			"this node can't join the cluster yet: %s; it retries automatically", (*why).Error()))
 	}
 	return errs.WithSubcode(wire.SubcodeJoining,
-		errs.Errorf(errs.NotInitialized, "this node waits to join a cluster; try again shortly"))
+		errs.Errorf(errs.NotInitialized, "this node is waiting to join a cluster; try again shortly"))
 }
 
 // Initialized reports whether the cluster is initialized. It also reports true while the node has

@@ -72,7 +72,9 @@ func (r *Replica) CheckCaughtUp() error {
 	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()
 	if index := r.store.Leases().ResumeIndex(); r.AwaitIndex(ctx, index) != nil {
-		return errs.Errorf(errs.NoLease, "this node is catching up with the leader: its state is at %d of %d", r.StateIndex(), index)
+		return errs.Errorf(errs.NoLease,
+			"this node is catching up with the leader, and has applied %d of %d log entries; try again shortly",
+			r.StateIndex(), index)
 	}
 	return nil
 }
@@ -98,12 +100,12 @@ func (r *Replica) WhyNotServing() error {
 		return r.noLeader()
 	}
 	if why := r.store.Leases().ClockWrong(); why != "" {
-		return errs.Errorf(errs.NoLease, "%s, so it refuses requests: correct its clock", why)
+		return errs.Errorf(errs.NoLease, "%s, so it rejects requests: correct its clock", why)
 	}
 	// Unauthenticated clients see this text, so it omits the underlying error. They can get the address from sys/leader anyway.
 	if u := (*raftstore.Unreachable)(nil); errors.As(r.store.Leases().RenewalError(), &u) {
-		return errs.Errorf(errs.NoLease, "this node gets no lease because it cannot reach the leader, %s; ask another node, "+
-			"and check the network, the firewall, and the leader's cluster_addr", u.Summary())
+		return errs.Errorf(errs.NoLease, "this node can't handle requests because it cannot reach the leader, %s; "+
+			"use another node, and check the network, the firewall, and the leader's cluster_addr", u.Summary())
 	}
 	return errs.NoLease
 }
@@ -125,8 +127,9 @@ func (r *Replica) noLeader() error {
 		return errRefused
 	}
 	if leader := r.store.Leases().LeaderOfOthers(); leader != "" && r.store.Leaderless() >= unheardAfter {
-		return errs.Errorf(errs.NoLeader, "the other voters follow node %s, but its heartbeats do not reach this node at %s; "+
-			"ask another node, and check the network, the firewall, and this node's cluster_addr", leader, r.cfg.Store.Address)
+		return errs.Errorf(errs.NoLeader, "node %s is the leader, but its heartbeats do not reach this node at %s; "+
+			"use another node, and check the network, the firewall, and this node's cluster_addr",
+			leader, r.cfg.Store.Address)
 	}
 	voters := 0
 	servers, err := r.store.Servers()
@@ -139,7 +142,9 @@ func (r *Replica) noLeader() error {
 	if err != nil || voters < 2 || since < longElection {
 		return errs.NoLeader
 	}
-	return errs.Errorf(errs.NoLeader, "the cluster has had no leader for %v, as far as this node knows: %d of its %d voters have to run and to reach one another, sealed or not; if quorum is permanently lost, continue with 'signet operator recover'",
+	return errs.Errorf(errs.NoLeader, "this node has had no leader for %v, so the cluster has probably lost its "+
+		"quorum: %d of its %d voters must be running and able to reach each other; start the stopped nodes, and "+
+		"check the network; only if they are permanently lost, see 'signet operator recover --help'",
 		since.Round(time.Second), voters/2+1, voters)
 }
 

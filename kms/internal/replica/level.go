@@ -28,7 +28,7 @@ func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberL
 		switch {
 		case st == nil:
 			level = 0
-			old = append(old, "node "+ids[i]+" (does not answer)")
+			old = append(old, "node "+ids[i]+" (not responding)")
 		case st.Level < machine.BuildLevel():
 			level = min(level, st.Level)
 			old = append(old, fmt.Sprintf("node %s (version %s, level %d)", ids[i], st.Version, st.Level))
@@ -43,7 +43,8 @@ func (r *Replica) levelAllows(cmd state.Command) error { return r.checkLevel(sta
 
 func (r *Replica) checkLevel(need uint64) error {
 	if v := r.View(); v != nil && v.Membership.Level < need {
-		return errs.Errorf(errs.ClusterLevel, "this needs feature level %d of the cluster, which is at %d", need, v.Membership.Level)
+		return errs.Errorf(errs.ClusterLevel, "this request needs feature level %d, but the cluster is at level %d",
+			need, v.Membership.Level)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ type PeerHandler func(ctx context.Context, from string, body []byte) ([]byte, er
 var ErrForwarding = errors.New("the leader cannot be reached")
 
 // ErrNotTheLeader is a follower's response to a peer request meant for the leader.
-var ErrNotTheLeader = &raftstore.PeerError{Code: CodeNotProposed, Text: "this node does not lead"}
+var ErrNotTheLeader = &raftstore.PeerError{Code: CodeNotProposed, Text: "this node isn't the leader"}
 
 // Peer requests handled by this package.
 const (
@@ -52,7 +52,8 @@ func (r *Replica) AnswerPeer(ctx context.Context, from, op string, body []byte) 
 	if handler := r.handlers[op]; handler != nil {
 		return handler(ctx, from, body)
 	}
-	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + stateerr.Quote(op) + "; it may be of another version"}
+	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node doesn't support the cluster request " + stateerr.Quote(op) +
+		"; it may run a different version of Signet"}
 }
 
 // HandlePeer registers the handler for peer requests of type op. Call it before ServePeers.

@@ -145,7 +145,8 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	if err := ctx.Err(); err != nil {
 		p.numbering.Unlock()
-		return machine.Applied{}, errs.Errorf(errs.Busy, "the request waited too long for its turn; nothing was written")
+		return machine.Applied{}, errs.Errorf(errs.Busy,
+			"the request timed out while waiting behind other writes; nothing was written, so try again")
 	}
 	now := p.replica.CheckedNow()
 	if err := p.replica.checkClockAfterJump(); err != nil {
@@ -170,7 +171,8 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	done, ok := result.(machine.Applied)
 	if !ok {
-		return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the node was sealed during the write; it will be applied or refused at the next unseal")
+		return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the node was sealed during the write, which may "+
+			"or may not take effect; unseal the node, and check before you retry")
 	}
 	return done.FirstResult(), nil
 }

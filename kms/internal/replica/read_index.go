@@ -58,7 +58,8 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 		if errors.Is(err, errs.Sealed) {
 			return err
 		}
-		return errs.Errorf(errs.NoLease, "this node's state is at %d, but %d is required; try again shortly, or ask another node", r.StateIndex(), index)
+		return errs.Errorf(errs.NoLease, "this node has applied the log up to index %d, but the request needs index "+
+			"%d; try again shortly, or use another node", r.StateIndex(), index)
 	}
 	return nil
 }

@@ -79,4 +79,5 @@ func (p *Proposer) lockNumbering(ctx context.Context) error {
 
 // errRetiredKey refuses a peer's message that a holder of the old shares could have written. A
 // member that is merely behind catches up and tries again.
-var errRetiredKey = errs.Errorf(errs.NoLeader, "the sending node has not applied the rekey yet; try again shortly")
+var errRetiredKey = errs.Errorf(errs.NoLeader,
+	"the node that forwarded this write has not applied the rekey yet; try again shortly")

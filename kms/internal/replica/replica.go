@@ -108,7 +108,8 @@ func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applie
 // applyMembership tells the raft store that the cluster's member list has changed.
 func (r *Replica) applyMembership(membership *raftstore.MemberList) {
 	if err := r.store.SetMemberList(membership); err != nil {
-		r.log.Error("could not save the membership; this node may not find its peers after a restart", "error", err)
+		r.log.Error("could not save the member list; this node may not find the other nodes after a restart",
+			"error", err)
 	}
 	r.store.Leases().MembersChanged()
 }
@@ -159,5 +160,5 @@ func (r *Replica) catchUp(ctx context.Context) {
 		r.Replayed.Store(true)
 		return
 	}
-	r.log.Warn("the log is not replayed yet; this node answers when it is")
+	r.log.Warn("still waiting to replay the Raft log; this node can't handle requests until then")
 }

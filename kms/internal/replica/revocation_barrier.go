@@ -35,7 +35,9 @@ func (p *Proposer) runRevocationBarrier(ctx context.Context, index uint64) (mach
 	took, err := p.store.Leases().Barrier(ctx, index)
 	p.replica.metrics.waiting.Dec()
 	if err != nil {
-		return machine.BarrierWait{}, errs.Errorf(errs.OutcomeUnknown, "the change is committed but not yet confirmed on all nodes: it takes effect there within %v", 3*time.Second)
+		return machine.BarrierWait{}, errs.Errorf(errs.OutcomeUnknown,
+			"the change is committed but not yet confirmed on all nodes; it takes effect on every node within %v",
+			3*time.Second)
 	}
 	p.replica.metrics.barrier.Observe(took.Seconds())
 	return machine.BarrierWait{Everywhere: true, Took: took}, nil

@@ -34,9 +34,10 @@ func (p *Proposer) StartServing(ctx context.Context, v *View, bar *barrier.Barri
 		}
 		if ctx.Err() != nil {
 			if why := p.epochErr.Load(); why != nil {
-				return errs.Errorf(errs.NoLeader, "the node is unsealed, but it cannot serve yet: %s", *why)
+				return errs.Errorf(errs.NoLeader, "the node is unsealed, but can't handle requests yet: %s", *why)
 			}
-			return errs.Errorf(errs.NoLeader, "the node is unsealed, but there is no leader yet to grant it a lease; it will serve once there is one")
+			return errs.Errorf(errs.NoLeader, "the node is unsealed, but can't handle requests until the cluster has "+
+				"an unsealed leader; start and unseal the other nodes")
 		}
 		clock.Sleep(ctx, time.Millisecond)
 	}

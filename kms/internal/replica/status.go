@@ -116,9 +116,9 @@ func (m *MemberStatus) problem() string {
 	case m.LeaseError == "":
 		return m.Stalls.Message()
 	case len(m.Stalls) == 0:
-		return "it has no lease: " + m.LeaseError
+		return "it has no lease from the leader, so it can't handle requests: " + m.LeaseError
 	}
-	return m.Stalls.Message() + "; it has no lease: " + m.LeaseError
+	return m.Stalls.Message() + "; it also has no lease from the leader: " + m.LeaseError
 }
 
 // sinceContact computes MemberStatus.LastContact.

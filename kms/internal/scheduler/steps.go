@@ -66,7 +66,8 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 		s.transit.EvictUnusable()
 	}
 	if err != nil && ctx.Err() == nil {
-		s.log.Warn("could not run a scheduled step for a key version, trying again", "step", d.Step, "key", d.Key.Name, "version", d.Number, "error", err)
+		s.log.Warn("scheduled key rotation step failed; retrying",
+			"step", d.Step, "key", d.Key.Name, "version", d.Number, "error", err)
 	}
 }
 

@@ -64,7 +64,7 @@ func checkBolt(file io.ReaderAt, size int64, visit func(bucket string, key, valu
 	for _, name := range []string{"conf", "logs"} {
 		value, ok := top[name]
 		if !ok || len(top) != 2 {
-			return fmt.Errorf("its buckets are not conf and logs")
+			return fmt.Errorf("the database doesn't have the expected buckets, conf and logs")
 		}
 		c.bucket, c.last = name, nil
 		if err := c.bucketRoot(value); err != nil {
@@ -88,7 +88,7 @@ func (c *boltCheck) metas(size int64) (root uint64, err error) {
 		return 0, fmt.Errorf("meta page 0: %w", err)
 	}
 	if p := first.pageSize; p < 1024 || p > 1<<16 || p&(p-1) != 0 {
-		return 0, fmt.Errorf("meta page 0: page size %d", p)
+		return 0, fmt.Errorf("meta page 0: invalid page size %d", p)
 	}
 	c.pageSize = int64(first.pageSize)
 	second, err := c.meta(c.pageSize)
@@ -103,7 +103,7 @@ func (c *boltCheck) metas(size int64) (root uint64, err error) {
 		newer = second
 	}
 	if newer.pages > uint64(size/c.pageSize) {
-		return 0, fmt.Errorf("file is truncated: %d bytes hold fewer than %d pages", size, newer.pages)
+		return 0, fmt.Errorf("file is truncated: %d bytes are too few for its %d pages", size, newer.pages)
 	}
 	c.pages = newer.pages
 	return newer.root, nil
@@ -164,12 +164,12 @@ func (c *boltCheck) page(id uint64, first []byte, flags uint32) error {
 	// bbolt never allocates more overflow pages than the content needs, so a whole unused page at
 	// the end of buf indicates damage.
 	if int64(end) <= int64(len(buf))-c.pageSize {
-		return fmt.Errorf("page %d: longer than its content", id)
+		return fmt.Errorf("page %d: the page is larger than its content requires", id)
 	}
 	// bbolt gives a parent the first key of each child. Another key means that a damaged id leads to a
 	// free page, whose old records are otherwise in order.
 	if first != nil && (len(elements.list) == 0 || !bytes.Equal(elements.list[0].key, first)) {
-		return fmt.Errorf("page %d: does not begin with the key that its parent has", id)
+		return fmt.Errorf("page %d: its first key doesn't match its parent page", id)
 	}
 	if elements.kind == boltLeaf {
 		return c.leaf(elements, flags)
@@ -213,11 +213,11 @@ func (c *boltCheck) read(id uint64) ([]byte, error) {
 		return nil, fmt.Errorf("page %d: %w", id, err)
 	}
 	if binary.NativeEndian.Uint64(header) != id {
-		return nil, fmt.Errorf("page %d: header has a different page id", id)
+		return nil, fmt.Errorf("page %d: its header has a different page ID", id)
 	}
 	more := uint64(binary.NativeEndian.Uint32(header[12:]))
 	if more >= c.pages-id {
-		return nil, fmt.Errorf("page %d: reaches beyond the file", id)
+		return nil, fmt.Errorf("page %d: extends past the end of the file", id)
 	}
 	for p := id; p <= id+more; p++ {
 		if _, twice := c.seen[p]; twice {
@@ -251,11 +251,11 @@ func parseElements(buf []byte) (p boltElements, end int, err error) {
 	p.kind = ne.Uint16(buf[8:])
 	count := int(ne.Uint16(buf[10:]))
 	if p.kind != boltBranch && p.kind != boltLeaf {
-		return p, 0, fmt.Errorf("unknown kind %d", p.kind)
+		return p, 0, fmt.Errorf("unknown page type %d", p.kind)
 	}
 	end = boltHeaderSize + count*boltElementSize
 	if end > len(buf) || p.kind == boltBranch && count == 0 {
-		return p, 0, fmt.Errorf("%d elements do not fit", count)
+		return p, 0, fmt.Errorf("the page is too small for its %d elements", count)
 	}
 	// If damage has zeroed the element count, the checks below would accept the page as empty.
 	if count == 0 && len(bytes.TrimRight(buf[end:], "\x00")) > 0 {

@@ -72,13 +72,13 @@ func (s *recordCheck) record(bucket string, key, value []byte) error {
 		return err
 	}
 	if len(key) != 8 {
-		return errors.New("an entry with a damaged index")
+		return errors.New("a log entry has a damaged index")
 	}
 	index := binary.BigEndian.Uint64(key)
 	var l raft.Log
 	decoder := codec.NewDecoderBytes(value, &s.handle)
 	if err := decoder.Decode(&l); err != nil || decoder.NumBytesRead() != len(value) {
-		return fmt.Errorf("entry %d does not decode", index)
+		return fmt.Errorf("log entry %d can't be decoded", index)
 	}
 	if err := VerifyEntry(index, &l); err != nil {
 		return err

@@ -35,7 +35,7 @@ func CopyWithout(from, to string, covered uint64, obsolete func(data []byte) boo
 		return 0, err
 	}
 	if dropped > covered {
-		return 0, fmt.Errorf("entry %d is obsolete, but not in a snapshot yet", dropped)
+		return 0, fmt.Errorf("can't remove Raft log entry %d yet because no snapshot includes it", dropped)
 	}
 	dst, err := bbolt.Open(to, 0o600, boltOptions())
 	if err != nil {

@@ -48,11 +48,13 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		copies[i] = savedtext.ExpandHome(copies[i])
 	}
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		return cli.UsageError(dir+" is not a directory", "name the directory first: signet audit verify "+filepath.Dir(dir))
+		return cli.UsageError(dir+" is not a directory",
+			"specify the audit directory as the first argument: signet audit verify "+filepath.Dir(dir))
 	}
 	for _, path := range copies {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-			return cli.WithHints(err, "arguments after the directory are copies, such as those from logrotate; omit them if there are none")
+			return cli.WithHints(err, "arguments after the directory must be rotated copies of the audit log, such "+
+				"as those from logrotate; omit them if there are none")
 		}
 	}
 	show, calls := c.Progress(), 0
@@ -61,9 +63,9 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 			return nil
 		}
 		if last >= seq {
-			show(fmt.Sprintf("at seq %d of %d", seq, last), 0, 0)
+			show(fmt.Sprintf("checking record %d of %d", seq, last), 0, 0)
 		} else {
-			show(fmt.Sprintf("at seq %d", seq), 0, 0)
+			show(fmt.Sprintf("checking record %d", seq), 0, 0)
 		}
 		return ctx.Err()
 	}
@@ -107,7 +109,8 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		rows = append(rows, cli.Row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
 	}
 	if o.Trust == nil {
-		c.Note("warning: without --trust FILE this does not check for tampering: a record that was replaced by a well-formed one passes")
+		c.Note("warning: without --trust FILE this does not check for tampering, so a forged record that is " +
+			"well-formed goes unnoticed")
 		return cmp.Or(c.Print(v, cli.Columns(append(rows, cli.Row{"tree", "not checked against a key"})...)), trees.Err())
 	}
 	v.AbsentTrees = absentTrees(trees.Logs, o.Trust)
@@ -115,8 +118,9 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		return err
 	}
 	for _, origin := range v.AbsentTrees {
-		c.Note("warning: the trust file has another tree of this node, whose records were not checked: " + cli.Printable(origin) +
-			"; an old backup lacks later trees, but a copy made today should have the newest")
+		c.Note("warning: the trust file lists another audit log of this node, which isn't in this directory and " +
+			"wasn't checked: " + cli.Printable(origin) +
+			"; this is expected for an old copy of the directory, but not for a current one")
 	}
 	for _, hint := range append(copyHints(r, trees.Logs), trees.Hints(o)...) {
 		c.Note(hint)
@@ -145,16 +149,18 @@ func copyHints(r *audit.Report, logs []*verdict.Log) (hints []string) {
 		return slices.ContainsFunc(l.Problems, func(p wire.AuditProblem) bool { return p.Kind == kind })
 	}
 	if n := len(r.Missing); n > 0 && r.Missing[n-1].From > r.Last || len(logs) > 0 && has(wire.AuditCut, logs[len(logs)-1]) {
-		hints = append(hints, "if this copy was made while the node ran, its checkpoint may be newer than its records: "+
-			"copy audit.log and the newest segments once more, and leave tree/ and position as they are")
+		hints = append(hints, "if you copied the directory while the node was running, the last records may be "+
+			"missing: copy audit.log and the newest segments again, but not tree/ or the position file")
 	}
 	if slices.ContainsFunc(logs, func(l *verdict.Log) bool { return has(wire.AuditMissing, l) }) {
-		hints = append(hints, "logrotate's copies may have the missing records: name them after the directory")
+		hints = append(hints,
+			"logrotate's copies may have the missing records: pass those files as arguments after the directory")
 	}
 	if slices.ContainsFunc(logs, func(l *verdict.Log) bool {
 		return has(wire.AuditRewritten, l) && !l.HasFinding(wire.AuditRewritten) && !l.HasFinding(wire.AuditCut) // else the node's own tiles are no better
 	}) {
-		hints = append(hints, "only a range can be named, because the hashes in tree/ were changed too, or not all were copied")
+		hints = append(hints, "the exact records can't be identified because the hashes in tree/ were also changed, "+
+			"or weren't all copied")
 	}
 	return hints
 }

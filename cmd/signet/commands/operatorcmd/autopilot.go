@@ -106,7 +106,7 @@ the leader changes.`,
 	f.Var(cli.DurationFlag{To: &req.ServerStabilizationTime}, "server-stabilization-time", "how long a node must be healthy before it becomes a voter")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if req == (wire.AutopilotConfigRequest{}) {
-			return cli.Usage(cmd, "nothing to set")
+			return cli.Usage(cmd, "nothing to set: pass at least one flag, such as --min-quorum")
 		}
 		cl, err := c.Connect()
 		if err != nil {

@@ -39,7 +39,8 @@ token's list.`,
 		case *standing && len(ids) > 0:
 			return nil
 		case len(ids) > 1:
-			return cli.Usage(cmd, "a single-use token is for one node: give one NODE_ID, or add --standing")
+			return cli.Usage(cmd,
+				"a single-use token is for one node: specify one NODE_ID, or add --standing for a reusable token")
 		}
 		return cli.ExactArgs("NODE_ID")(cmd, args)
 	}
@@ -63,9 +64,10 @@ token's list.`,
 			return err
 		}
 		if format, _ := c.Format(); format == "table" { // print instructions to stderr; stdout gets only the token
-			c.Note("node " + cli.Printable(made.NodeID) + " can join with it until " + cli.Cell(made.ExpiresAt) + ", once; either")
-			c.Note("  put it into a file of mode 0600 on that node, and name that as join_token_file in raft { retry_join { … } },")
-			c.Note("  or pipe it, on that node, into: signet operator raft join --leader URL")
+			c.Note("node " + cli.Printable(made.NodeID) + " can use this token once, until " + cli.Cell(made.ExpiresAt) +
+				"; to join, do one of these on that node:")
+			c.Note("  save the token with mode 0600 in the file that join_token_file names in the retry_join block")
+			c.Note("  or pipe the token into: signet operator raft join --leader URL")
 		}
 		return nil
 	})
@@ -80,8 +82,9 @@ func createStandingToken(ctx context.Context, c *cli.Env, cl *client.Client, req
 		return err
 	}
 	if format, _ := c.Format(); format == "table" {
-		c.Note("put it into the join_token_file of " + cli.Printable(strings.Join(made.NodeIDs, ", ")) + ", and leave it there")
-		c.Note("earlier join tokens stay valid; to end this one: signet operator raft revoke-join-token " + cli.Printable(made.ID))
+		c.Note("save this token in the join_token_file of " + cli.Printable(strings.Join(made.NodeIDs, ", ")) +
+			", and keep it there so that a node can rejoin after losing its data")
+		c.Note("earlier join tokens stay valid; to revoke this one, run: signet operator raft revoke-join-token " + cli.Printable(made.ID))
 	}
 	return nil
 }
@@ -109,27 +112,29 @@ other token.`,
 	ca := f.String("leader-ca", "",
 		"PEM `file` with the CA of that node's certificate (default: the joining node's system CAs)")
 	from := f.String("token-file", "-", "read the join token from this `file`, or - for a hidden prompt or stdin")
-	const tokenOnly = "a node proves itself with a join token; see: signet operator raft join-token --help"
+	const tokenOnly = "a joining node authenticates with a join token, not a certificate; see: " +
+		"signet operator raft join-token --help"
 	cli.AcceptVaultFlags(cmd, nil, map[string]string{
 		"leader-ca-cert": "name the PEM file with --leader-ca", "leader-client-cert": tokenOnly, "leader-client-key": tokenOnly,
 		"retry":     "a node keeps trying if its configuration has a retry_join block",
-		"non-voter": "the join token decides that: signet operator raft join-token NODE_ID --replica",
+		"non-voter": "to join as a non-voter, create the token with: signet operator raft join-token NODE_ID --replica",
 	})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if *leader == "" {
-			return cli.Usage(cmd, "--leader is missing: the URL of a node of the cluster")
+			return cli.Usage(cmd, "--leader is missing: specify the URL of any node that is already in the cluster")
 		}
 		if u, err := url.Parse(*leader); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-			return cli.Usage(cmd, "--leader is a URL such as https://10.0.0.1:8200")
+			return cli.Usage(cmd, "--leader must be a URL such as https://10.0.0.1:8200")
 		}
 		if joins := client.FromEnvironment().Addresses; len(joins) > 0 && sameAddress(*leader, joins[0]) {
-			return cli.Usage(cmd, "--leader "+cli.Printable(*leader)+" is the node that joins, at SIGNET_ADDR: name a node of the cluster")
+			return cli.Usage(cmd, "--leader "+cli.Printable(*leader)+" is the joining node itself (SIGNET_ADDR): "+
+				"specify a node that is already in the cluster")
 		}
 		req := wire.JoinRequest{LeaderAPIAddr: *leader}
 		if *ca != "" {
 			pem, err := savedtext.ReadPEM(*ca)
 			if err != nil {
-				return cli.UsageError(err.Error(), "--leader-ca is a PEM file")
+				return cli.UsageError(err.Error(), "--leader-ca must be a PEM file that contains the CA's certificate")
 			}
 			req.LeaderCACert = string(pem)
 		}
@@ -158,7 +163,8 @@ other token.`,
 // joinArgs is cli.SecretFromStdin, with advice for Vault's way to name the leader.
 func joinArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 && (strings.HasPrefix(args[0], "https://") || strings.HasPrefix(args[0], "http://")) {
-		return cli.UsageError("the leader's URL is not an argument", "write: signet operator raft join --leader URL < join-token")
+		return cli.UsageError("pass the leader's URL with --leader, not as an argument",
+			"run: signet operator raft join --leader URL < join-token")
 	}
 	return cli.SecretFromStdin(cmd, args)
 }

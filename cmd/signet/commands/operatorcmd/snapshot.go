@@ -47,7 +47,8 @@ sys/storage/raft/snapshot.`,
 func openBackup(c *cli.Env, name string) (*os.File, error) {
 	path := savedtext.ExpandHome(name)
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return nil, cli.WithHints(errors.New(name+" is a directory"), "name one file that 'signet operator snapshot save' or the schedule wrote")
+		return nil, cli.WithHints(errors.New(name+" is a directory"),
+			"specify one backup file; to list the scheduled backups, run: signet operator snapshot list")
 	}
 	return c.OpenFile(name)
 }

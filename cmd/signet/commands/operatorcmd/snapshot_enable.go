@@ -30,7 +30,7 @@ sys/storage/raft/restored/enable.`,
 	all := cmd.Flags().Bool("all", false, "enable all keys that the restore disabled")
 	return c.Action(cmd, func(ctx context.Context, names []string) error {
 		if *all && len(names) > 0 {
-			return cli.Usage(cmd, "either names or --all")
+			return cli.Usage(cmd, "specify either key names or --all, but not both")
 		}
 		cl, err := c.Connect()
 		if err != nil {
@@ -53,7 +53,8 @@ sys/storage/raft/restored/enable.`,
 		for i, k := range keys {
 			progress(fmt.Sprintf("enabled %d of %d keys", i, len(keys)), 0, 0)
 			if k.Versions, err = cl.Raft().EnableRestored(ctx, k.Mount, k.Name); err != nil {
-				c.Note(fmt.Sprintf("%d of %d keys are enabled; %s is not", len(done), len(keys), cli.Printable(k.Name)))
+				c.Note(fmt.Sprintf("enabled %d of %d keys, and then failed to enable %s",
+					len(done), len(keys), cli.Printable(k.Name)))
 				return err
 			}
 			done = append(done, k)

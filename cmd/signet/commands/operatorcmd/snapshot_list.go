@@ -52,7 +52,8 @@ sys/storage/raft/snapshots.`,
 func scheduleNotes(s wire.ScheduledSnapshots) []string {
 	notes := []string{"status: " + s.Status}
 	if s.Status == wire.ScheduleNone {
-		notes = append(notes, fmt.Sprintf("the leader, %s, has no snapshots block in its configuration", s.Leader))
+		notes = append(notes, fmt.Sprintf("no backups are scheduled because the leader, %s, has no snapshots block "+
+			"in its configuration", s.Leader))
 	}
 	if !s.Next.IsZero() {
 		notes = append(notes, fmt.Sprintf("next: %s on %s", utc(s.Next), s.Leader))
@@ -66,10 +67,12 @@ func scheduleNotes(s wire.ScheduledSnapshots) []string {
 	}
 	for _, n := range s.Nodes {
 		if !n.Answered {
-			notes = append(notes, fmt.Sprintf("warning: %s did not answer or runs an older release, so its backups are not listed", n.NodeID))
+			notes = append(notes, fmt.Sprintf("warning: the backups on %s aren't listed because that node didn't "+
+				"respond or runs an older release", n.NodeID))
 		}
 		if n.DirectoryError != "" {
-			notes = append(notes, fmt.Sprintf("warning: %s cannot read its directory, so its backups are not listed: %s", n.NodeID, n.DirectoryError))
+			notes = append(notes, fmt.Sprintf("warning: the backups on %s aren't listed because that node can't read "+
+				"its backup directory: %s", n.NodeID, n.DirectoryError))
 		}
 	}
 	return notes

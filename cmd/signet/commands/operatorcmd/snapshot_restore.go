@@ -58,14 +58,15 @@ the new cluster with --force.`,
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		switch empty.DryRun = *dry; {
 		case empty.Config != "" && (*force || *yes):
-			return cli.Usage(cmd, "--force and --yes are for a running cluster, not for --config")
+			return cli.Usage(cmd,
+				"--force and --yes can't be used with --config, because they apply only to a running cluster")
 		case empty.Config != "":
 			return restore(ctx, c, cmd, empty, args[0])
 		case empty.Tombstones != "" || empty.Accept:
 			return cli.Usage(cmd, "--tombstones and --accept-resurrection require --config, for an empty data directory")
 		}
 		if *dry && *yes {
-			return cli.Usage(cmd, "either --dry-run or --yes")
+			return cli.Usage(cmd, "specify either --dry-run or --yes, but not both")
 		}
 		f, err := openBackup(c, args[0])
 		if err != nil {
@@ -93,7 +94,8 @@ func confirmRestore(ctx context.Context, c *cli.Env, path string) error {
 	if !c.Interactive() {
 		return cli.UsageError("a restore changes the whole cluster, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
 	}
-	return c.Confirm(ctx, "this restores the whole cluster from "+cli.Printable(path)+" and revokes tokens and secret ids made since", filepath.Base(path))
+	return c.Confirm(ctx, "this reverts the whole cluster's policies, roles, and settings to the backup "+cli.Printable(path)+", and permanently revokes the "+
+		"tokens and secret IDs that were created after it", filepath.Base(path))
 }
 
 // sendRestore uploads the backup while reporting progress.
@@ -157,7 +159,8 @@ func reportRestoreProgress(ctx context.Context, c *cli.Env, cl *client.Client, b
 			text = "upload complete; the server is reading the backup"
 			if staged {
 				if status, err := cl.Raft().SnapshotStatus(ctx); err == nil && status.Restoring != nil {
-					text = fmt.Sprintf("prepared %d of %d pieces", status.Restoring.Pieces, status.Restoring.Of)
+					text = fmt.Sprintf("replicated %d of %d parts of the backup to the cluster",
+						status.Restoring.Pieces, status.Restoring.Of)
 				}
 			}
 		}

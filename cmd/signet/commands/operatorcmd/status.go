@@ -97,7 +97,8 @@ func (s status) adoption() string {
 	if s.Health.AuditAdoptionLeft == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s is adding its earlier audit records to its hash tree: %d %% done", cli.Printable(s.Health.NodeID), 100-s.Health.AuditAdoptionLeft)
+	return fmt.Sprintf("%s is adding its earlier audit records to its hash tree: %d%% done",
+		cli.Printable(s.Health.NodeID), 100-s.Health.AuditAdoptionLeft)
 }
 
 // findings warns of the cluster's open findings, or returns "".
@@ -105,7 +106,8 @@ func (s status) findings() string {
 	if s.Health.AuditFindings == 0 {
 		return ""
 	}
-	return fmt.Sprintf("warning: open findings against the audit logs: %d; see 'signet audit verify'", s.Health.AuditFindings)
+	return fmt.Sprintf("warning: unacknowledged audit log integrity failures: %d; for details, run "+
+		"'signet audit verify'", s.Health.AuditFindings)
 }
 
 // role returns the raft role that the node reports.
@@ -130,7 +132,7 @@ func (s status) lease(terminal bool) string {
 	case s.Health.Reason != wire.NoLease && s.Health.Reason != wire.NoLeader:
 		return "held"
 	case terminal:
-		return "none: the health line says why"
+		return "none (this node can't handle requests)"
 	}
 	return "none: it answers when the leader has heard from a majority" // scripts may match this text
 }

@@ -44,7 +44,7 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 		rows = append(rows, statusRow(c, first, brief.health(), s.health(), s.leader(), s.Seal.Version))
 	}
 	if responded == 0 && errors.Is(nodes[0].err, syscall.ECONNREFUSED) {
-		return cli.WithHints(nodes[0].err, "no other node answers either; SIGNET_ADDR is "+cli.AddressInUse())
+		return cli.WithHints(nodes[0].err, "no other node responds either; SIGNET_ADDR is "+cli.AddressInUse())
 	} else if responded == 0 {
 		return nodes[0].err
 	}
@@ -127,7 +127,8 @@ func warnOfOtherClusters(c *cli.Env, nodes []nodeStatus) {
 		case first == nil:
 			first = &nodes[i]
 		case n.Status.Seal.ClusterID != first.Status.Seal.ClusterID:
-			c.Note("warning: " + cli.Printable(n.Address+" and "+first.Address) + " are of different clusters; SIGNET_ADDR must name the nodes of one")
+			c.Note("warning: " + cli.Printable(n.Address+" and "+first.Address) +
+				" belong to different clusters; list the nodes of only one cluster in SIGNET_ADDR")
 		}
 	}
 }

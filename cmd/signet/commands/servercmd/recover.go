@@ -46,7 +46,8 @@ before you start any of them.`,
 	preview := cmd.Flags().Bool("preview", false, "show this node's state without changing anything")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if *file == "" {
-			return cli.Usage(cmd, "--config is missing: the file that the node runs with")
+			return cli.Usage(cmd,
+				"--config is missing: specify the node's configuration file, such as /etc/signet/signet.hcl")
 		}
 		cfg, err := config.Load(*file)
 		if err != nil {
@@ -61,7 +62,7 @@ before you start any of them.`,
 		r, err := members.OpenRecovery(cfg.Service(hclog.NewNullLogger(), buildinfo.Version))
 		switch {
 		case errors.Is(err, raftstore.ErrLocked):
-			return cli.WithHints(err, "the node still runs: stop it first")
+			return cli.WithHints(err, "the node is still running: stop it first")
 		case err != nil:
 			return err
 		}
@@ -113,8 +114,9 @@ func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
 	if err := c.Print(out, recoveredTable(out)); err != nil {
 		return err
 	}
-	c.Note("now start this node and unseal it")
-	c.Note("wipe the data of " + strings.Join(dead, ", ") + " once you know that nothing in it is missing here: started with it, they would be a second cluster, and this one refuses them")
+	c.Note("run the same command on any other surviving nodes, and then start and unseal all survivors")
+	c.Note("don't start the lost nodes (" + strings.Join(dead, ", ") + ") with their old data, because they could form a second " +
+		"cluster; wipe that data once you are sure that you don't need it")
 	return nil
 }
 
@@ -124,7 +126,7 @@ func readNodeIDs(c *cli.Env) ([]string, error) {
 	in := bufio.NewReader(io.LimitReader(c.Stdin, 64<<10))
 	var text string
 	if c.Interactive() {
-		c.Note("enter the ids of the permanently lost nodes, separated by spaces")
+		c.Note("enter the IDs of the permanently lost nodes, separated by spaces")
 		line, err := in.ReadString('\n')
 		if err != nil && err != io.EOF {
 			return nil, err

@@ -32,8 +32,9 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	case f.Tombstones != "" && f.Accept:
 		return cli.Usage(cmd, "--tombstones and --accept-resurrection are mutually exclusive")
 	case f.Tombstones == "" && !f.Accept && !f.DryRun:
-		return cli.UsageError("a backup does not record later destructions, revocations or blocks",
-			"give --tombstones FILE (the newest available) or --accept-resurrection")
+		return cli.UsageError("restoring without a tombstones file would bring back everything that was destroyed, "+
+			"revoked, or blocked after the backup",
+			"pass your newest tombstones file with --tombstones FILE, or accept that risk with --accept-resurrection")
 	}
 	cfg, err := config.Load(f.Config)
 	if err != nil {
@@ -64,7 +65,7 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	out.Opens, out.rekeyed = opens, opens.Generation != out.Opens.Generation
 	err = applyRestore(ctx, c, r, f, &out)
 	if out.Restored && os.Geteuid() == 0 { // we cannot tell which user will run the node, so remind the operator
-		c.Note("the files belong to root: if the node runs as another user, first run chown -R USER " + cli.Printable(cfg.DataDir))
+		c.Note("the restored files belong to root: if the node runs as another user, first run chown -R USER " + cli.Printable(cfg.DataDir))
 	}
 	return err
 }
@@ -108,23 +109,29 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 	done, err := r.Commit()
 	switch {
 	case errors.Is(err, raftstore.ErrLocked):
-		return cli.WithHints(err, "a node runs on this data directory, or another restore does")
+		return cli.WithHints(err, "a running node or another restore is using this data directory: stop it first")
 	case errors.Is(err, raftstore.ErrNotEmpty):
 		return err
 	case err != nil:
-		return cli.WithHints(err, "the data directory is incomplete, and no node will start on it", "run the same command again: it starts over")
+		return cli.WithHints(err, "the data directory is incomplete, and no node will start on it",
+			"fix the cause, and then run the same command again to restart the restore")
 	}
 	out.Restored = true
 	out.New = &restoredCluster{
 		NodeID: done.NodeID, Epoch: done.Epoch, Generation: done.Generation, Index: done.Index, Term: done.KeyVersion, RootToken: wire.SecretOf(done.RootToken.Reveal()),
 	}
-	if err := c.PrintOnce(out, restoreTable(out), "the root token is lost: empty the data directory and restore again"); err != nil {
+	if err := c.PrintOnce(out, restoreTable(out), "the restore is complete: start and unseal the node, and then "+
+		"create a new root token with: signet operator generate-root"); err != nil {
 		return err
 	}
 	for _, text := range []string{
-		"the root token is shown once: if it is lost, empty the data directory and restore again",
-		"now start this node and unseal it with the shares of " + out.sharesOrigin() + "; then enable the keys that are safe to use: signet operator snapshot enable",
-		"a node of the former cluster that still runs is another cluster now, with the same keys: stop it, and wipe its data once you know that nothing in it is missing here",
+		"the root token is shown once, so save it now; if you lose it, create another with: " +
+			"signet operator generate-root",
+		"now start this node and unseal it with the shares of " + out.sharesOrigin() +
+			"; all keys are disabled, so then enable each one that is safe to use: " +
+			"signet operator snapshot enable NAME",
+		"stop any node of the old cluster that is still running, because it has the same keys; wipe its data once " +
+			"you are sure that you don't need it",
 	} {
 		c.Note(text)
 	}
@@ -139,7 +146,7 @@ func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dr
 		if err == nil {
 			return nil
 		}
-		c.Note("warning: the seals of the configuration do not open it, so shares are needed: " + cli.Printable(err.Error()))
+		c.Note("warning: the configured auto-unseal can't decrypt the backup, so shares are needed: " + cli.Printable(err.Error()))
 	}
 	advised := false
 	for more := shareReader(ctx, c, "share of "+out.sharesOrigin()); ; {
@@ -155,7 +162,7 @@ func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dr
 		}
 		progress, info, err := r.SubmitShare(share.Reveal())
 		if err != nil {
-			c.Note("this share does not count: " + cli.Printable(err.Error()))
+			c.Note("share rejected: " + cli.Printable(err.Error()))
 			out.refused++
 			if errors.Is(err, errs.ShareGeneration) && !advised {
 				advised = true
@@ -167,7 +174,7 @@ func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dr
 		if r.IsOpen() {
 			return nil
 		}
-		c.Note(fmt.Sprintf("share %d is good: %d of %d", info.Index, progress.Submitted, progress.Threshold))
+		c.Note(fmt.Sprintf("share %d accepted (%d of %d required)", info.Index, progress.Submitted, progress.Threshold))
 	}
 }
 
@@ -186,7 +193,8 @@ func shareReader(ctx context.Context, c *cli.Env, prompt string) func() (client.
 			}
 		}
 		if len(all) == 0 {
-			return share, cli.UsageError("there are not enough good shares on stdin", "nothing was changed")
+			return share, cli.UsageError("stdin doesn't contain enough valid shares to decrypt the backup",
+				"nothing was changed")
 		}
 		share, all = all[0], all[1:]
 		return share, nil

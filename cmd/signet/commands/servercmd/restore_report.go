@@ -41,11 +41,12 @@ func (r *restoreReport) sharesOrigin() string {
 
 // generationAdvice explains how to proceed with shares of another generation.
 func (r *restoreReport) generationAdvice() string {
-	older := "older shares need a backup from their time"
+	older := "to use older shares, choose a backup that was saved while they were current"
 	if r.rekeyed {
-		older = "the backup's own shares need tombstones from before the rekey"
+		older = "to use the backup's own shares, pass a tombstones file from before the rekey"
 	}
-	return fmt.Sprintf("this restore needs shares of generation %d; for newer shares, give --tombstones a file saved after the rekey that created them; %s", r.Opens.Generation, older)
+	return fmt.Sprintf("this restore needs shares of generation %d; to use newer shares, pass --tombstones with a "+
+		"file saved after the rekey that created them; %s", r.Opens.Generation, older)
 }
 
 type restoreBackup struct {
