@@ -92,7 +92,7 @@ func TestNodeRestartsAfterApplyingUncommittedEntry(t *testing.T) {
 	if !errors.Is(err, ErrDiverged) {
 		t.Fatal(err)
 	}
-	again, wipe := strings.Index(err.Error(), "start this node again"), strings.Index(err.Error(), "wipe")
+	again, wipe := strings.Index(err.Error(), "restart this node"), strings.Index(err.Error(), "wipe")
 	if again < 0 || wipe < again || !wording.Says(t, err.Error(), "@compare-with-other-nodes-before-anything-wiped") {
 		t.Errorf("it advises: %v", err)
 	}

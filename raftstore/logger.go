@@ -1,62 +1,86 @@
 package raftstore
 
 import (
-	"fmt"
+	"context"
+	"errors"
+	"io"
+	"net"
 	"slices"
-	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
-// raftLogger lowers raft's Info and Debug messages by one level, so that Info is left for events
-// that an operator acts on. Warnings and errors keep their level, with two exceptions: the election
-// warning that a single voter logs at every start, and repeated failures of elections and RPCs (see failureLogLimiter).
+// raftLogger adapts raft's log levels for operators. It lowers Info and Debug by one level, hides the warnings and
+// errors that a healthy cluster produces, and allows each of the others once a minute for each node.
 type raftLogger struct {
 	hclog.Logger
-	failures *failureLogLimiter
+	repeats *LogLimiter
 }
 
-func newRaftLogger(log hclog.Logger) raftLogger { return raftLogger{log, &failureLogLimiter{}} }
+func newRaftLogger(log hclog.Logger) raftLogger { return raftLogger{log, &LogLimiter{}} }
 
-const (
-	startingElection  = "heartbeat timeout reached, starting election"
-	electionTimedOut  = "Election timeout reached, restarting election"
-	voteRequestFailed = "failed to make requestVote RPC"
-)
+const startingElection = "heartbeat timeout reached, starting election"
 
-// repeats reports whether raft logs msg for each attempt, as long as a node is unreachable.
-func repeats(msg string) bool {
+// operatorLevel returns the level that one of raft's warnings or errors deserves. An unknown message keeps its level.
+func operatorLevel(level hclog.Level, msg string, args []any) hclog.Level {
 	switch msg {
-	case voteRequestFailed, electionTimedOut, "failed to heartbeat to", "failed to appendEntries to",
-		"rejecting pre-vote request since we have a leader":
-		return true
+	// These are the ordinary steps of an election. Its result is logged, and so is a lasting lack of a leader.
+	case startingElection,
+		"Election timeout reached, restarting election",
+		"heartbeat timeout reached, not part of a stable configuration or a non-voter, " +
+			"not triggering a leader election",
+		"no known peers, aborting election",
+		"not part of stable configuration, aborting election",
+		"rejecting pre-vote request since we have a leader",
+		"rejecting pre-vote request since our last term is greater",
+		"rejecting pre-vote request since our last index is greater",
+		"rejecting vote request since we have a leader",
+		"rejecting vote request since our last term is greater",
+		"rejecting vote request since our last index is greater",
+		"duplicate requestVote from",
+		"new leader elected, stepping down",
+		"peer has newer term, stopping replication":
+		return hclog.Debug
+
+	// A follower is briefly away, or is catching up.
+	case "failed to contact",
+		"failed to get previous log",
+		"previous log term mis-match",
+		"appendEntries rejected, sending older logs":
+		return hclog.Debug
+
+	// The leader sends a snapshot in place of an entry that it has compacted.
+	case "failed to get log":
+		if err, _ := logField(args, "error").(error); errors.Is(err, raft.ErrLogNotFound) {
+			return hclog.Debug
+		}
+
+	// Raft retries these requests. If a node stays unreachable, peers.noteResult logs that.
+	case "failed to heartbeat to",
+		"failed to appendEntries to",
+		"failed to make requestVote RPC",
+		"failed to install snapshot",
+		"failed to send snapshot to",
+		"failed to decode incoming command",
+		"failed to flush response":
+		if err, _ := logField(args, "error").(error); expectedDuringRestart(err) {
+			return hclog.Debug
+		}
+		return hclog.Warn
 	}
-	return false
+	return level
 }
 
-// failureLogLimiter allows a message once per node per minute. Without the limit, an unreachable node or a day
-// without a leader would flood the server log.
-type failureLogLimiter struct {
-	mu   sync.Mutex
-	last map[string]time.Time // message and node → when it was last logged
-}
-
-func (r *failureLogLimiter) allow(now time.Time, msg string, args []any) bool {
-	key := msg
-	if at := slices.IndexFunc(args, func(a any) bool { return a == "target" || a == "peer" || a == "from" }); at >= 0 && at+1 < len(args) {
-		key += fmt.Sprint(args[at+1])
+// expectedDuringRestart reports whether requests fail with err while either node is joining, starting, or stopping.
+func expectedDuringRestart(err error) bool {
+	expected := []error{
+		syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.EPIPE, io.EOF, io.ErrUnexpectedEOF, net.ErrClosed,
+		context.Canceled, raft.ErrTransportShutdown, errHandshake, errTermOver,
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if last, ok := r.last[key]; ok && now.Sub(last) < time.Minute {
-		return false
-	}
-	if r.last == nil {
-		r.last = map[string]time.Time{}
-	}
-	r.last[key] = now
-	return true
+	return slices.ContainsFunc(expected, func(target error) bool { return errors.Is(err, target) })
 }
 
 func (q raftLogger) Debug(msg string, args ...any) { q.Logger.Trace(msg, args...) }
@@ -64,20 +88,15 @@ func (q raftLogger) Info(msg string, args ...any)  { q.Logger.Debug(msg, args...
 func (q raftLogger) IsDebug() bool                 { return q.Logger.IsTrace() }
 func (q raftLogger) IsInfo() bool                  { return q.Logger.IsDebug() }
 
-func (q raftLogger) Warn(msg string, args ...any) {
-	if msg == startingElection || repeats(msg) && !q.failures.allow(time.Now(), msg, args) {
-		q.Logger.Debug(msg, args...)
-		return
-	}
-	q.Logger.Warn(msg, args...)
-}
+func (q raftLogger) Warn(msg string, args ...any)  { q.problem(hclog.Warn, msg, args) }
+func (q raftLogger) Error(msg string, args ...any) { q.problem(hclog.Error, msg, args) }
 
-func (q raftLogger) Error(msg string, args ...any) {
-	if repeats(msg) && !q.failures.allow(time.Now(), msg, args) {
-		q.Logger.Debug(msg, args...)
-		return
+func (q raftLogger) problem(level hclog.Level, msg string, args []any) {
+	level = operatorLevel(level, msg, args)
+	if level >= hclog.Warn {
+		level = q.repeats.level(time.Now(), level, msg, args)
 	}
-	q.Logger.Error(msg, args...)
+	q.Logger.Log(level, msg, args...)
 }
 
 func (q raftLogger) Log(level hclog.Level, msg string, args ...any) {
@@ -96,11 +115,11 @@ func (q raftLogger) Log(level hclog.Level, msg string, args ...any) {
 }
 
 func (q raftLogger) With(args ...any) hclog.Logger {
-	return raftLogger{q.Logger.With(args...), q.failures}
+	return raftLogger{q.Logger.With(args...), q.repeats}
 }
 func (q raftLogger) Named(name string) hclog.Logger {
-	return raftLogger{q.Logger.Named(name), q.failures}
+	return raftLogger{q.Logger.Named(name), q.repeats}
 }
 func (q raftLogger) ResetNamed(name string) hclog.Logger {
-	return raftLogger{q.Logger.ResetNamed(name), q.failures}
+	return raftLogger{q.Logger.ResetNamed(name), q.repeats}
 }

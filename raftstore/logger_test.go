@@ -2,16 +2,18 @@ package raftstore
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/signet-kms/signet/scripts/wording"
+	"github.com/hashicorp/raft"
 )
 
-// A normal start logs nothing at Info level or above.
+// A normal start logs only the leader at Info level or above.
 func TestRaftIsQuiet(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
@@ -27,7 +29,7 @@ func TestRaftIsQuiet(t *testing.T) {
 		t.Fatal(err)
 	}
 	closeStore(t, s)
-	if out.Len() != 0 {
+	if strings.Count(out.String(), "\n") != 1 || !strings.Contains(out.String(), "new leader") {
 		t.Errorf("logged:\n%s", out.String())
 	}
 
@@ -57,32 +59,83 @@ func TestRaftIsQuiet(t *testing.T) {
 	}
 }
 
-// Failed vote requests are logged once a minute per voter.
-func TestFailedVoteRequestsAreLoggedOnceAMinute(t *testing.T) {
+func TestRaftErrorsAreLoggedAtTheLevelTheyDeserve(t *testing.T) {
 	t.Parallel()
-	var out bytes.Buffer
-	q := newRaftLogger(hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info}))
-	for term := range 10 {
-		q.Error(voteRequestFailed, "target", "n1", "error", "refused", "term", term)
-		q.Named("raft").Error(voteRequestFailed, "target", "n2", "error", "refused", "term", term)
+	for _, c := range []struct {
+		msg  string
+		err  error
+		want string
+	}{
+		{"failed to heartbeat to", fmt.Errorf("dial: %w", syscall.ECONNREFUSED), ""},
+		{"failed to appendEntries to", errHandshake, ""},
+		{"peer has newer term, stopping replication", nil, ""},
+		{"failed to get log", raft.ErrLogNotFound, ""},
+		{"failed to appendEntries to", ErrDiverged, "[WARN]"},
+		{"failed to get log", syscall.EIO, "[ERROR]"},
+		{"a message of a later version of raft", errors.New("unknown"), "[ERROR]"},
+	} {
+		var out bytes.Buffer
+		log := newRaftLogger(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}))
+		for term := range 3 {
+			log.Named("raft").Error(c.msg, "peer", "n1", "error", c.err, "term", term)
+		}
+
+		if level, _, _ := strings.Cut(out.String(), " "); level != c.want {
+			t.Errorf("%s (%v) has the level %q, want %q", c.msg, c.err, level, c.want)
+		}
+		if strings.Count(out.String(), "\n") > 1 {
+			t.Errorf("a line was repeated:\n%s", &out)
+		}
 	}
-	for range 10 {
-		q.Error("failed to heartbeat to", "peer", "n1", "error", "refused")
-		q.Warn(electionTimedOut)
+}
+
+func TestLogLimiterAllowsOneLineAMinuteForEachNode(t *testing.T) {
+	t.Parallel()
+	var limiter LogLimiter
+	start := time.Now()
+	for _, c := range []struct {
+		after time.Duration
+		node  string
+		want  hclog.Level
+	}{
+		{0, "n1", hclog.Warn},
+		{0, "n2", hclog.Warn},
+		{59 * time.Second, "n1", hclog.Debug},
+		{time.Minute, "n1", hclog.Warn},
+	} {
+		if got := limiter.level(start.Add(c.after), hclog.Warn, "down", []any{"node", c.node}); got != c.want {
+			t.Errorf("%s after %v: level %v, want %v", c.node, c.after, got, c.want)
+		}
 	}
-	if got := strings.Count(out.String(), electionTimedOut); got != 1 {
-		t.Errorf("failed elections were logged %d times", got)
+	if len(limiter.last) != 1 {
+		t.Errorf("expired entries were kept: %v", limiter.last)
 	}
-	if got := strings.Count(out.String(), "failed to heartbeat"); got != 1 {
-		t.Errorf("failed heartbeats were logged %d times", got)
-	}
-	q.Error("something else", "target", "n1")
-	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !wording.Says(t, out.String(), "@something-else") {
-		t.Errorf("logged %d times:\n%s", got, out.String())
-	}
-	var r failureLogLimiter
-	now := time.Now()
-	if args := []any{"target", "n1"}; !r.allow(now, voteRequestFailed, args) || r.allow(now.Add(59*time.Second), voteRequestFailed, args) || !r.allow(now.Add(time.Minute), voteRequestFailed, args) {
-		t.Error("not once a minute")
+}
+
+func TestMemberChangesAreLoggedOnce(t *testing.T) {
+	t.Parallel()
+	var before *MemberList
+	for _, step := range []struct {
+		member Member
+		want   string
+	}{
+		{Member{}, "node added to the cluster"},
+		{Member{}, ""},
+		{Member{Suffrage: Replica}, "node role changed"},
+		{Member{Suffrage: Replica, Address: "n2:8201"}, "node address changed"},
+		{Member{Incarnation: "new"}, "node added to the cluster"},
+		{Member{Removed: true}, "node removed from the cluster"},
+		{Member{Removed: true}, ""},
+		{Member{}, "node added to the cluster"},
+	} {
+		step.member.NodeID = "n2"
+		after := &MemberList{Members: []Member{{NodeID: "n1"}, step.member}}
+		var out bytes.Buffer
+		logMemberChanges(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), "n2", before, after)
+		before = after
+
+		if got, _, _ := strings.Cut(strings.TrimPrefix(out.String(), "[INFO]  "), ": node=n2"); got != step.want {
+			t.Errorf("%+v logged %q, want %q", step.member, &out, step.want)
+		}
 	}
 }

@@ -56,7 +56,8 @@ func (s *Store) SetMemberList(r *MemberList) error {
 	s.settingMembers.Lock()
 	defer s.settingMembers.Unlock()
 
-	if old, _ := s.port.credentials(); old != nil {
+	old, _ := s.port.credentials()
+	if old != nil {
 		if r.Epoch < old.Epoch || r.Epoch == old.Epoch && r.Version < old.Version {
 			return nil
 		}
@@ -68,6 +69,7 @@ func (s *Store) SetMemberList(r *MemberList) error {
 		return fmt.Errorf("writing the member list: %w", err)
 	}
 	s.port.setMemberList(r)
+	logMemberChanges(s.log, s.identity.NodeID, old, r)
 	return nil
 }
 

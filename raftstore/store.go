@@ -222,6 +222,7 @@ func (s *Store) start() error {
 	}
 	n := &node{Raft: r, logs: logs, shutdown: sync.OnceValue(r.Shutdown)}
 	s.raft.Store(n)
+	logLeaders(s.log, r)
 	s.background.Go(func() { s.watchLeadership(r, notify) })
 	leasing, stop := context.WithCancel(context.Background())
 	go func() {

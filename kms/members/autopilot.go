@@ -20,6 +20,7 @@ type memberHealth struct {
 	Address     string
 	Status      *replica.MemberStatus // the member's response to the latest poll; nil if it did not respond
 	LastContact time.Duration         // time since the member and the leader were last in contact
+	polled      time.Time             // when LastContact was measured
 	// Problem makes the member unhealthy in reports, but does not delay its promotion. Only voters can take over from a
 	// leader that grants no leases.
 	Problem      string
@@ -44,6 +45,7 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 	for i, m := range seen {
 		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, lastResponse: now}
 		h.Problem, h.shownSince = m.Problem, now
+		h.polled = now
 		// A new node may reuse a dead node's id, but must not inherit its health history.
 		// Incarnation tells the two apart.
 		j := slices.IndexFunc(before, func(o memberHealth) bool { return o.NodeID == m.NodeID && o.Incarnation == m.Incarnation })
@@ -57,6 +59,12 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 			h.Healthy = st.Healthy
 		default:
 			h.LastContact = time.Duration(st.LastContact) * time.Millisecond
+			if st.LastContact < 0 { // the node hasn't heard from a leader since it started, so keep counting
+				h.LastContact = 0
+				if j >= 0 {
+					h.LastContact = before[j].LastContact + now.Sub(before[j].polled)
+				}
+			}
 			h.Healthy = st.Healthy && st.LastContact >= 0 && h.LastContact <= time.Duration(cfg.LastContact) &&
 				st.Term == leader.Term && st.LastIndex+cfg.MaxTrailing >= leader.LastIndex &&
 				st.LastIndex >= m.RejoinIndex // before that it never gives up on a dead leader, and so votes for no other
@@ -164,7 +172,7 @@ func describeHealth(st *AutopilotState) *wire.AutopilotState {
 	out := &wire.AutopilotState{Healthy: st.Healthy, FailureTolerance: st.FailureTolerance, Leader: st.Leader, Voters: []string{}, Servers: map[string]wire.AutopilotServer{}}
 	for _, m := range st.Members {
 		s := wire.AutopilotServer{
-			ID: m.NodeID, Name: m.NodeID, Address: m.Address, NodeStatus: "failed", NodeType: "non-voter", LastContact: m.LastContact.String(),
+			ID: m.NodeID, Name: m.NodeID, Address: m.Address, NodeStatus: "failed", NodeType: "non-voter", LastContact: max(m.LastContact, 0).String(),
 			LastTerm: m.Term, LastIndex: m.LastIndex, Healthy: m.Healthy, StableSince: m.Since.UTC(), Version: m.Version,
 			Error: m.Problem,
 		}

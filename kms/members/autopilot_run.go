@@ -116,7 +116,7 @@ func (p *autopilot) promote(ctx context.Context, id string) {
 		p.node.Audit.AppendLate(record(translate.Outcome(translate.Error(err))))
 	}
 	if err != nil {
-		p.node.Log.Warn("could not promote a node, retrying", "node", id, "error", err)
+		p.service.repeats.Warn(p.node.Log, "could not promote a node, retrying", "node", id, "error", err)
 		return
 	}
 	p.node.Log.Info("node caught up and became a voter", "node", id)

@@ -267,3 +267,16 @@ func TestStableSinceFollowsALeaseProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestLastContactOfANodeThatNeverHeardFromALeader(t *testing.T) {
+	t.Parallel()
+	seen := []MemberInfo{liveMember("a", true, func(s *replica.MemberStatus) { s.LastContact = -1 })}
+	var health []memberHealth
+	for _, elapsed := range []time.Duration{0, time.Second, time.Minute} {
+		now := autopilotNow.Add(elapsed)
+		health = evaluateHealth(health, seen, replica.MemberStatus{}, clusterstate.DefaultAutopilot(), now)
+		if got := health[0].LastContact; got != elapsed {
+			t.Errorf("last contact is %v, want %v", got, elapsed)
+		}
+	}
+}

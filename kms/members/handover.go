@@ -22,7 +22,7 @@ func (s *Service) handOverIfUnreachable(ctx context.Context) {
 		err := s.store.HandOver(transferCtx, better[i])
 		cancel()
 		if err != nil {
-			s.log.Warn("most voters can't renew their leases with this leader, and the leadership transfer failed",
+			s.repeats.Warn(s.log, "most voters can't renew their leases with this leader, and the leadership transfer failed",
 				"why", reason, "to", better[i], "error", err)
 			return
 		}
@@ -30,7 +30,7 @@ func (s *Service) handOverIfUnreachable(ctx context.Context) {
 			"why", reason, "to", better[i])
 		return
 	}
-	s.log.Warn("most voters can't renew their leases with this leader, and no other voter can take over", "why", reason)
+	s.repeats.Warn(s.log, "most voters can't renew their leases with this leader, and no other voter can take over", "why", reason)
 }
 
 const (

@@ -30,7 +30,7 @@ func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 		if text := strings.Join(old, ", "); text != s.loop.levelBlockers {
 			s.loop.levelBlockers = text
 			s.log.Warn("new features stay disabled until every node is upgraded or removed",
-				"level", v.Membership.Level, "of_this_build", machine.BuildLevel(), "waits_for", text)
+				"level", v.Membership.Level, "supported_level", machine.BuildLevel(), "waiting_for", text)
 		}
 		return nil
 	}

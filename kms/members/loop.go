@@ -18,7 +18,7 @@ type loopState struct {
 	lastConfirmFailure time.Time // when confirmMembership last failed
 	lastSlowTransfer   time.Time // when this node last tried a transfer because its disk was slow
 	wrongClockSince    time.Time // when this leader began waiting for a successor with a correct clock, or zero
-	lastClockWarning   time.Time // when this node last warned that its clock is wrong
+	warnedLeaderless   bool      // whether the log's latest word on the leader is that there is none
 	lastSuccessor      string    // id of the node that this node last transferred leadership to
 	handovers          handoverPacer
 	peerCursor         int // position in the member list, from which pickPeer picks peers in turn
@@ -33,6 +33,7 @@ type loopState struct {
 // raft commands. Run opens one whenever the node becomes an unsealed leader.
 func (s *Service) Run(ctx context.Context) {
 	for ctx.Err() == nil {
+		s.logMissingLeader()
 		if !s.replica.Replayed.Load() && s.store.Leading() && s.store.Barrier(ctx) == nil {
 			s.replica.Replayed.Store(true)
 		}
@@ -57,13 +58,40 @@ func (s *Service) Run(ctx context.Context) {
 		if err := s.proposer.OpenEpoch(ctx); err == nil {
 			s.node.WakeScheduler() // scheduled tasks may have become due while there was no leader
 		} else if ctx.Err() == nil {
-			s.log.Warn("elected as leader, but can't accept writes yet; retrying", "error", err)
+			s.repeats.Warn(s.log, "elected as leader, but can't accept writes yet; retrying", "error", err)
 			s.transferIfUnfit(ctx)
 			if !errors.Is(translate.Error(err), errs.NoLeader) { // back off after any error other than lost leadership
 				clock.Sleep(ctx, time.Second)
 			}
 		}
 	}
+}
+
+// leaderlessWarningAfter is long enough for several elections.
+const leaderlessWarningAfter = 5 * time.Second
+
+// logMissingLeader warns while this node has been without a leader for a while, and logs when it has one again.
+func (s *Service) logMissingLeader() {
+	if leader, _ := s.store.Leader(); leader != "" {
+		if s.loop.warnedLeaderless {
+			s.log.Info("this node has a leader again", "leader", leader)
+		}
+		s.loop.warnedLeaderless = false
+		return
+	}
+
+	duration := s.store.Leaderless()
+	if duration < leaderlessWarningAfter {
+		return
+	}
+
+	s.loop.warnedLeaderless = true
+	if s.replica.Excluded() {
+		s.repeats.Warn(s.log, "the other nodes reject this node because it was removed from the cluster")
+		return
+	}
+	s.repeats.Warn(s.log, "no leader; check that a quorum of voters is running and reachable",
+		"duration", duration.Round(time.Second))
 }
 
 // leadershipPoll is how often Run checks for a leadership change. Polling is a fallback: an unseal

@@ -69,14 +69,14 @@ func (s *Service) reconcile(ctx context.Context) {
 		return
 	}
 	if err := s.raiseLevel(ctx, v); err != nil && ctx.Err() == nil && !errors.Is(err, errs.NoLeader) {
-		s.log.Warn("could not raise the feature level of the cluster, trying again", "error", err)
+		s.repeats.Warn(s.log, "could not raise the feature level of the cluster, trying again", "error", err)
 	}
 	if s.cfg.Store.Listen == "" {
 		return
 	}
 	if err := errs.First(s.ensureRecovered(ctx), s.ensureCA(ctx)); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errs.NoLeader) {
-			s.log.Warn("could not set up the cluster port; retrying", "error", err)
+			s.repeats.Warn(s.log, "could not set up the cluster port; retrying", "error", err)
 		}
 		return
 	}

@@ -24,6 +24,7 @@ type Service struct {
 	machine  *machine.Machine
 	audit    *audit.Log
 	log      hclog.Logger
+	repeats  raftstore.LogLimiter // for warnings from loops that retry
 	cfg      config.Config
 
 	loop      loopState

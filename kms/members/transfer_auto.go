@@ -66,9 +66,8 @@ func (s *Service) planTransfer() transferPlan {
 	case p.wrongClockSince.IsZero():
 		p.wrongClockSince = time.Now()
 	}
-	if time.Since(p.wrongClockSince) >= raftstore.LongestLease && time.Since(p.lastClockWarning) >= clockWarningInterval {
-		p.lastClockWarning = time.Now()
-		s.log.Warn("this leader rejects writes because its clock seems wrong, and it has found no voter with a "+
+	if time.Since(p.wrongClockSince) >= raftstore.LongestLease {
+		s.repeats.Warn(s.log, "this leader rejects writes because its clock seems wrong, and it has found no voter with a "+
 			"correct clock to take over", "why", clockErr)
 	}
 	if all || time.Since(p.wrongClockSince) < roundRobinAfter {
@@ -103,6 +102,7 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	sealed := errors.Is(plan.reason, errs.Sealed) // this is routine after a restart
 	transfer := func(to string) bool {
 		transferCtx, cancel := context.WithTimeout(ctx, transferTimeout)
 		defer cancel()
@@ -110,7 +110,11 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 			return false
 		}
 		s.loop.lastSuccessor = to
-		s.log.Warn("transferred leadership because this node can't handle writes", "why", plan.reason, "to", to)
+		if sealed {
+			s.log.Info("transferred leadership because this node is sealed", "to", to)
+		} else {
+			s.log.Warn("transferred leadership because this node can't handle writes", "why", plan.reason, "to", to)
+		}
 		return true
 	}
 	var lastResort []string
@@ -132,7 +136,11 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 	if slices.ContainsFunc(lastResort, transfer) || s.store.LogFault() != nil {
 		return
 	}
-	s.log.Warn("this leader can't handle writes, and no other voter can take over", "why", plan.reason)
+	if sealed {
+		s.repeats.Warn(s.log, "the cluster can't handle requests until a voter is unsealed")
+		return
+	}
+	s.repeats.Warn(s.log, "this leader can't handle writes, and no other voter can take over", "why", plan.reason)
 }
 
 // raftLogWorks reports whether this node's raft log can take part in a transfer. If the audit log is stalled, it tests
@@ -183,12 +191,8 @@ func (plan transferPlan) order(servers []raftstore.Server, last string) (out []r
 // leadership from circulating when all disks are slow.
 const slowTransferInterval = time.Minute
 
-// Timing for a leader whose clock is wrong and that knows of no voter with a correct clock. After
-// roundRobinAfter, it offers leadership to the voters in turn. It logs a warning every
-// clockWarningInterval.
-const (
-	roundRobinAfter      = 10 * time.Second
-	clockWarningInterval = time.Minute
-)
+// roundRobinAfter is how long a leader with a wrong clock waits to learn of a voter with a correct one, before it
+// offers leadership to the voters in turn.
+const roundRobinAfter = 10 * time.Second
 
 var errSlowLog = errors.New("the disk is slow: every recent write to the Raft log took half a second or more")

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/raftstore"
 )
 
 // Scheduler runs time-driven work. It is safe for concurrent use.
@@ -21,6 +22,7 @@ type Scheduler struct {
 	replica  *replica.Replica
 	proposer *replica.Proposer
 	log      hclog.Logger
+	repeats  raftstore.LogLimiter
 	transit  *transit.Service
 	jwt      *jwt.Service
 }
@@ -77,7 +79,7 @@ func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 		}
 		if _, err := s.proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}); err != nil {
 			if ctx.Err() == nil {
-				s.log.Warn("could not remove expired records, trying again", "error", err)
+				s.repeats.Warn(s.log, "could not remove expired records, trying again", "error", err)
 			}
 			return
 		}

@@ -66,7 +66,7 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 		s.transit.EvictUnusable()
 	}
 	if err != nil && ctx.Err() == nil {
-		s.log.Warn("scheduled key rotation step failed; retrying",
+		s.repeats.Warn(s.log, "scheduled key rotation step failed; retrying",
 			"step", d.Step, "key", d.Key.Name, "version", d.Number, "error", err)
 	}
 }
