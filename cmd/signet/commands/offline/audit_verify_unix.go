@@ -100,13 +100,15 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 	}
 	for i, gap := range r.Missing {
 		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})
-		why := "no record explains it"
+		why := cli.Variant{Piped: "no record explains it", Terminal: "the log doesn't say why they are missing"}
 		if gap.Recorded {
-			why = "another program moved or cut the file; name its copies after the directory"
+			why.Piped = "another program moved or cut the file; name its copies after the directory"
+			why.Terminal = "another program moved or truncated the file; pass its rotated copies as extra arguments"
 		} else if i < len(r.Missing)-1 {
-			why += ", unless one of those missing later does"
+			why.Piped += ", unless one of those missing later does"
+			why.Terminal += ", but the explanation may be in a later gap"
 		}
-		rows = append(rows, cli.Row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
+		rows = append(rows, cli.Row{"missing", cli.Variantf("seq %d to %d: %v", gap.From, gap.To, why)})
 	}
 	if o.Trust == nil {
 		c.Note("warning: without --trust FILE this does not check for tampering, so a forged record that is " +

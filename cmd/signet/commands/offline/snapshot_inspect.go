@@ -32,7 +32,8 @@ detect forgery, use "signet operator snapshot verify".`,
 			cli.Row{"made", s.Made}, cli.Row{"state as of", s.Time}, cli.Row{"index", s.Index}, cli.Row{"barrier term", s.Term},
 			cli.Row{"written by", s.Node + ", version " + s.Software},
 			cli.Row{"opens with", fmt.Sprintf("%d of %d shares of share generation %d", s.Threshold, s.Shares, s.ShareGeneration)},
-			cli.Row{"sealed state", fmt.Sprintf("%d bytes", s.StateSize)}, cli.Row{"sha256", s.SHA256},
+			cli.Row{cli.Variant{Piped: "sealed state", Terminal: "encrypted data"}, fmt.Sprintf("%d bytes", s.StateSize)},
+			cli.Row{"sha256", s.SHA256},
 		))
 	})
 }

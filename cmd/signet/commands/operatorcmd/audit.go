@@ -31,6 +31,10 @@ sys/audit-rotate.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(r, cli.Line(fmt.Sprintf("rotated: audit.log of node %s begins with seq %d", cli.Printable(r.Node), r.FirstSeq)))
+		node := cli.Printable(r.Node)
+		return c.Print(r, resultLine(
+			fmt.Sprintf("rotated: audit.log of node %s begins with seq %d", node, r.FirstSeq),
+			fmt.Sprintf("rotated the audit log of node %s; the new file starts at record %d", node, r.FirstSeq),
+		))
 	})
 }

@@ -115,6 +115,6 @@ the leader changes.`,
 		if err := cl.Raft().SetAutopilotConfig(ctx, req); err != nil {
 			return err
 		}
-		return c.Print(map[string]bool{"set": true}, cli.Line("set"))
+		return c.Print(map[string]bool{"set": true}, resultLine("set", "updated the autopilot settings"))
 	})
 }

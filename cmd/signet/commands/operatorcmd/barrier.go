@@ -26,7 +26,7 @@ rotates the barrier key every 90 days; see "signet operator rotate-config".`,
 		if err := cl.Sys().RotateBarrier(ctx); err != nil {
 			return err
 		}
-		return c.Print(map[string]bool{"rotated": true}, cli.Line("rotated"))
+		return c.Print(map[string]bool{"rotated": true}, resultLine("rotated", "rotated the barrier key"))
 	})
 }
 
@@ -81,6 +81,9 @@ or when it has encrypted a maximum number of changes.`,
 		if req != (wire.RotationRequest{}) {
 			if err := cl.Sys().ConfigureRotation(ctx, req); err != nil {
 				return err
+			}
+			if format, _ := c.Format(); format == "table" && c.ToTerminal() {
+				c.Note("updated the barrier key's rotation settings")
 			}
 		}
 		r, err := cl.Sys().Rotation(ctx)

@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -10,7 +11,7 @@ import (
 )
 
 func newRaftRemoveCommand(c *cli.Env) *cobra.Command {
-	return memberCommand(c, cli.Idempotent(&cobra.Command{
+	cmd := cli.Idempotent(&cobra.Command{
 		Use: "remove NODE_ID", Short: "permanently remove a node from the cluster", Args: cli.ExactArgs("NODE_ID"),
 		Long: `Permanently removes a node, whether or not it is running, and returns once the
 node can no longer handle requests. Send the command to any other node of the
@@ -21,9 +22,20 @@ To rejoin, the node needs an empty data directory and a new join token, because
 existing standing (reusable) join tokens no longer accept it. If a node has only
 lost its data and has a standing join token, don't remove it. Start it with an
 empty data directory, and it rejoins automatically.`,
-	}), "removed", func(r client.Raft, ctx context.Context, nodeID string) error {
-		return removeNode(ctx, c, r, nodeID)
 	})
+	confirmer := cli.NewConfirmer(c, cmd)
+	remove := func(r client.Raft, ctx context.Context, nodeID string) error {
+		err := confirmer.Ask(ctx, nodeID, func() string {
+			return "this permanently removes node " + cli.Printable(nodeID) + " from the cluster: it stops handling " +
+				"requests, its audit log is no longer searched, and it can rejoin only with an empty data directory " +
+				"and a new join token"
+		})
+		if err != nil {
+			return err
+		}
+		return removeNode(ctx, c, r, nodeID)
+	}
+	return memberCommand(c, cmd, "removed", "removed node %s from the cluster", remove)
 }
 
 // removeNode removes a node from the cluster. A node refuses to remove itself, so a request that
@@ -48,7 +60,7 @@ func newRaftPromoteCommand(c *cli.Env) *cobra.Command {
 		Use: "promote NODE_ID", Short: "promote a replica to a voter", Args: cli.ExactArgs("NODE_ID"),
 		Long: `Promotes a replica to a voter as soon as it has caught up. To see its progress,
 run "signet operator raft list".`,
-	}), "promoted", client.Raft.Promote)
+	}), "promoted", "promoted node %s, which becomes a voter as soon as it has caught up", client.Raft.Promote)
 }
 
 func newRaftDemoteCommand(c *cli.Env) *cobra.Command {
@@ -56,12 +68,14 @@ func newRaftDemoteCommand(c *cli.Env) *cobra.Command {
 		Use: "demote NODE_ID", Short: "demote a voter to a replica", Args: cli.ExactArgs("NODE_ID"),
 		Long: `Demotes a voter to a replica. The node keeps handling requests. If it is the
 leader, it transfers leadership first.`,
-	}), "demoted", client.Raft.Demote)
+	}), "demoted", "demoted node %s to a replica", client.Raft.Demote)
 }
 
 // memberCommand makes cmd apply a membership change to one node. The done argument is the word
-// printed on success, such as "removed".
-func memberCommand(c *cli.Env, cmd *cobra.Command, done string, change func(r client.Raft, ctx context.Context, nodeID string) error) *cobra.Command {
+// printed on success, such as "removed". A terminal gets sentence instead, formatted with the node's ID.
+func memberCommand(c *cli.Env, cmd *cobra.Command, done, sentence string,
+	change func(r client.Raft, ctx context.Context, nodeID string) error,
+) *cobra.Command {
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -70,7 +84,8 @@ func memberCommand(c *cli.Env, cmd *cobra.Command, done string, change func(r cl
 		if err := change(cl.Raft(), ctx, args[0]); err != nil {
 			return err
 		}
-		return c.Print(map[string]string{done: args[0]}, cli.Line(done+": "+cli.Printable(args[0])))
+		node := cli.Printable(args[0])
+		return c.Print(map[string]string{done: args[0]}, resultLine(done+": "+node, fmt.Sprintf(sentence, node)))
 	})
 }
 
@@ -112,10 +127,10 @@ func transferAction(c *cli.Env, cmd *cobra.Command) *cobra.Command {
 		if err := cl.Raft().StepDown(ctx, to); err != nil {
 			return err
 		}
-		message := "handed over"
+		line := resultLine("handed over", "transferred leadership to the most up-to-date voter")
 		if to != "" {
-			message += " to " + cli.Printable(to)
+			line = resultLine("handed over to "+cli.Printable(to), "transferred leadership to node "+cli.Printable(to))
 		}
-		return c.Print(map[string]any{"handed_over": true, "to": to}, cli.Line(message))
+		return c.Print(map[string]any{"handed_over": true, "to": to}, line)
 	})
 }

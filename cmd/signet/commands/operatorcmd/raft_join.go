@@ -148,16 +148,33 @@ other token.`,
 		if err := cl.Raft().Join(ctx, req); err != nil {
 			return err
 		}
-		next := "now unseal it, with the shares of the cluster: signet operator unseal"
-		if s, err := cl.Sys().SealStatus(ctx); err == nil && s.RecoverySeal && !s.Migration {
-			next = "it unseals by itself: see signet status"
-		}
-		text := "joined" + targetSuffix() + "; " + next
-		if targetSuffix() != "" && !c.ToTerminal() { // scripts written for 0.5.0 look for the line without an address
-			text += "\njoined; " + next
-		}
-		return c.Print(wire.JoinResponse{Joined: true}, cli.Line(text))
+		s, err := cl.Sys().SealStatus(ctx)
+		autoUnseal := err == nil && s.RecoverySeal && !s.Migration
+		return c.Print(wire.JoinResponse{Joined: true}, cli.Line(joinedText(autoUnseal, c.ToTerminal())))
 	})
+}
+
+// joinedText reports a successful join, and names the next step.
+func joinedText(autoUnseal, terminal bool) string {
+	next := cli.Variant{
+		Piped:    "now unseal it, with the shares of the cluster: signet operator unseal",
+		Terminal: "now unseal it with the cluster's shares: signet operator unseal",
+	}
+	if autoUnseal {
+		next = cli.Variant{
+			Piped:    "it unseals by itself: see signet status",
+			Terminal: "it unseals automatically, which you can check with: signet status",
+		}
+	}
+	if terminal {
+		return "the node joined the cluster" + targetSuffix() + "; " + next.Terminal
+	}
+
+	text := "joined" + targetSuffix() + "; " + next.Piped
+	if targetSuffix() != "" { // scripts written for 0.5.0 look for the line without an address
+		text += "\njoined; " + next.Piped
+	}
+	return text
 }
 
 // joinArgs is cli.SecretFromStdin, with advice for Vault's way to name the leader.
@@ -223,6 +240,7 @@ func newRevokeJoinTokenCommand(c *cli.Env) *cobra.Command {
 		Long: `Revokes a join token by its ID, which "signet operator raft join-tokens" shows.
 Nodes that have already joined with the token stay in the cluster.`,
 	}
+	confirmer := cli.NewConfirmer(c, cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -232,9 +250,17 @@ Nodes that have already joined with the token stay in the cluster.`,
 		if parts := strings.Split(id, "."); len(parts) == 4 && parts[0] == "sgj1" { // the whole token, whose secret must not go into a path
 			id = parts[1]
 		}
+		err = confirmer.Ask(ctx, "yes", func() string {
+			return "this permanently revokes the join token: no node can use it to join, " +
+				"or to rejoin after losing its data"
+		})
+		if err != nil {
+			return err
+		}
 		if err := cl.Raft().RevokeJoinToken(ctx, id); err != nil {
 			return err
 		}
-		return c.Print(map[string]string{"revoked": id}, cli.Line("revoked: "+cli.Printable(id)))
+		return c.Print(map[string]string{"revoked": id},
+			resultLine("revoked: "+cli.Printable(id), "revoked join token "+cli.Printable(id)))
 	})
 }

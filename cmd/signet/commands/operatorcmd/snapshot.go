@@ -39,7 +39,7 @@ sys/storage/raft/snapshot.`,
 		if err != nil {
 			return err
 		}
-		return printSaved(c, args[0], size)
+		return printSaved(c, "backup", args[0], size)
 	})
 }
 
@@ -98,9 +98,10 @@ func snapshotTable(s *wire.SnapshotReport) func(io.Writer) error {
 
 // snapshotRows describes a backup and the shares that decrypt it.
 func snapshotRows(s *wire.SnapshotReport) []cli.Row {
-	opens := fmt.Sprintf("%d of %d shares of share generation %d", s.Threshold, s.Shares, s.ShareGeneration)
+	opens := cli.Variantf("%d of %d shares of share generation %d", s.Threshold, s.Shares, s.ShareGeneration)
 	if !s.SameShares {
-		opens += ", not the present ones"
+		opens.Piped += ", not the present ones"
+		opens.Terminal += " (not the current shares)"
 	}
 	return []cli.Row{
 		{"cluster", s.ClusterID}, {"cluster epoch", s.ClusterEpoch}, {"restore generation of the backup", s.Generation}, {"made", s.Made}, {"state as of", s.Time}, {"index", s.Index},
@@ -109,10 +110,9 @@ func snapshotRows(s *wire.SnapshotReport) []cli.Row {
 	}
 }
 
-func printSaved(c *cli.Env, file string, size int64) error {
-	text := fmt.Sprintf("%d bytes", size)
-	if c.ToTerminal() {
-		text = cli.Size(size)
-	}
-	return c.Print(map[string]any{"file": file, "size": size}, cli.Line("saved: "+cli.Printable(file)+" ("+text+")"))
+func printSaved(c *cli.Env, what, file string, size int64) error {
+	return c.Print(map[string]any{"file": file, "size": size}, resultLine(
+		fmt.Sprintf("saved: %s (%d bytes)", cli.Printable(file), size),
+		fmt.Sprintf("saved the %s to %s (%s)", what, cli.Printable(file), cli.Size(size)),
+	))
 }

@@ -45,7 +45,7 @@ sys/storage/raft/restored/enable.`,
 				return err
 			}
 			if !*all {
-				return c.Print(wire.RestoredKeys{Keys: keys}, restoredTable("waits", keys))
+				return listDisabledKeys(c, keys)
 			}
 		}
 		done := []wire.RestoredKey{}
@@ -63,9 +63,22 @@ sys/storage/raft/restored/enable.`,
 	})
 }
 
+// listDisabledKeys prints the keys that a restore disabled, and tells a person that listing them enabled nothing.
+func listDisabledKeys(c *cli.Env, keys []wire.RestoredKey) error {
+	if err := c.Print(wire.RestoredKeys{Keys: keys}, restoredTable("waits", keys)); err != nil {
+		return err
+	}
+	if len(keys) > 0 && c.ToTerminal() {
+		example := keys[0].Name + " --mount " + keys[0].Mount
+		c.Note("nothing was enabled; pass --all, or name a key, as in: signet operator snapshot enable " +
+			cli.Printable(example))
+	}
+	return nil
+}
+
 func restoredTable(label string, keys []wire.RestoredKey) func(io.Writer) error {
 	if len(keys) == 0 {
-		return cli.Line("no key waits to be enabled")
+		return resultLine("no key waits to be enabled", "no keys are still disabled by a restore")
 	}
 	var rows []cli.Row
 	for _, k := range keys {

@@ -47,7 +47,10 @@ revokes all tokens and secret IDs, and rejects the old cluster's nodes.
 --tombstones reapplies the destructions and revocations that happened after the
 backup. Without it, you must pass --accept-resurrection. Keys and versions that
 are newer than the backup are lost, unless you later restore a newer backup into
-the new cluster with --force.`,
+the new cluster with --force.
+
+To rehearse a recovery, use --config with --dry-run. The "opened" row says
+whether the backup was decrypted. Add --require-open to exit with 4 if it wasn't.`,
 		Example: "  signet operator snapshot restore b.snapshot --dry-run\n  signet operator snapshot restore b.snapshot --yes\n  signet operator snapshot restore b.snapshot --config /etc/signet/signet.hcl --tombstones newest.tombstones",
 	}
 	dry := cmd.Flags().Bool("dry-run", false, "show the changes without applying them")
@@ -57,6 +60,9 @@ the new cluster with --force.`,
 	empty.register(cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		switch empty.DryRun = *dry; {
+		case empty.RequireOpen && (empty.Config == "" || !*dry):
+			return cli.Usage(cmd, "--require-open needs --config and --dry-run; "+
+				"every other restore already fails if it can't open the backup")
 		case empty.Config != "" && (*force || *yes):
 			return cli.Usage(cmd,
 				"--force and --yes can't be used with --config, because they apply only to a running cluster")
@@ -246,10 +252,11 @@ type RestoreFunc func(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *Re
 
 // RestoreFlags holds the flags for a restore into the empty data directory of a stopped node.
 type RestoreFlags struct {
-	Config     string
-	Tombstones string
-	Accept     bool
-	DryRun     bool
+	Config      string
+	Tombstones  string
+	Accept      bool
+	DryRun      bool
+	RequireOpen bool
 }
 
 func (f *RestoreFlags) register(cmd *cobra.Command) {
@@ -257,6 +264,8 @@ func (f *RestoreFlags) register(cmd *cobra.Command) {
 		"create a new cluster on the node with this configuration `file`, whose data directory must be empty")
 	cmd.Flags().StringVar(&f.Tombstones, "tombstones", "",
 		"with --config: reapply the destructions and revocations in this `file`, from signet operator snapshot tombstones")
+	cmd.Flags().BoolVar(&f.RequireOpen, "require-open", false,
+		"with --config and --dry-run: exit with 4 unless the shares or the configured seals decrypt the backup")
 	cmd.Flags().BoolVar(&f.Accept, "accept-resurrection", false,
 		"with --config: restore without tombstones, which undoes the destructions, revocations, and blocks since the backup")
 }

@@ -31,6 +31,6 @@ cluster. Requires read and sudo on sys/storage/raft/tombstones.`,
 		if err != nil {
 			return err
 		}
-		return printSaved(c, args[0], size)
+		return printSaved(c, "tombstones", args[0], size)
 	})
 }

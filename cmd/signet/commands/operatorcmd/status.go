@@ -24,7 +24,8 @@ func NewStatusCommand(c *cli.Env) *cobra.Command {
 		Use: "status", Short: "show whether the server is sealed and healthy", Args: cli.ExactArgs(),
 		Long: `Shows whether the server is initialized, sealed, and healthy, and which node is
 the leader. If SIGNET_ADDR has several addresses, prints one line for each node.
-You don't need a token. Exits with 3 if a server is sealed.`,
+You don't need a token. Exits with 3 if a server is sealed. If the cluster has
+lost its quorum, a warning explains what to do, but the exit code doesn't change.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error { return showStatus(ctx, c) })
 }
@@ -45,19 +46,23 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 		cli.Row{"initialized", s.Seal.Initialized},
 		cli.Row{"sealed", s.Seal.Sealed},
 		cli.Row{"seal type", s.Seal.Type},
-		cli.Row{"unseal progress", unsealProgress(s.Seal)},
+		cli.Row{"unseal progress", cli.Variant{Piped: unsealProgress(s.Seal), Terminal: s.sharesEntered()}},
 		cli.Row{"unseals by itself", autoUnsealText(s.Seal)},
-		cli.Row{"health", s.health()},
+		cli.Row{"health", cli.Variant{Piped: s.health(), Terminal: s.briefHealth()}},
 		cli.Row{"role", s.role()},
 		cli.Row{"lease", s.lease(c.ToTerminal())},
 		cli.Row{"leader", s.leader()},
-		cli.Row{"log", fmt.Sprintf("applied to entry %d of %d", s.Leader.RaftAppliedIndex, s.Leader.RaftCommittedIndex)},
+		cli.Row{"log", s.logProgress()},
 		cli.Row{"cluster", s.Seal.ClusterName},
 		cli.Row{"cluster id", s.Seal.ClusterID},
 		cli.Row{"feature level", s.level()},
 		cli.Row{"storage", s.Seal.StorageType},
 		cli.Row{"version", s.Seal.Version},
 	))
+	if format, _ := c.Format(); format == "table" && c.ToTerminal() && s.explanation() != "" {
+		c.Note(cli.Printable(s.explanation()))
+	}
+	warnOfLostQuorum(c, s)
 	if s.Seal.SealWarning != "" {
 		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
 	}
@@ -72,14 +77,77 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 	return err
 }
 
-// health describes whether the node is serving and, if not, why.
-func (s status) health() string {
+// briefHealth says whether the node is serving and, if not, gives the error code.
+func (s status) briefHealth() string {
 	if s.Health.Reason == "" {
 		return "serving"
 	}
-	text := "not serving: " + string(s.Health.Reason)
-	if s.Health.Why != "" {
-		text += " (" + cli.Printable(s.Health.Why) + ")"
+	return "not serving: " + string(s.Health.Reason)
+}
+
+// health is briefHealth followed by the server's explanation, which is too long for a table at a terminal.
+func (s status) health() string {
+	if s.Health.Reason == "" || s.Health.Why == "" {
+		return s.briefHealth()
+	}
+	return s.briefHealth() + " (" + cli.Printable(s.Health.Why) + ")"
+}
+
+// explanation says why the node isn't serving, or returns "" if the rest of the output already says so.
+func (s status) explanation() string {
+	onlySealed := s.Health.Reason == wire.Sealed && s.Seal.Waiting == ""
+	if s.Health.Reason == "" || onlySealed {
+		return ""
+	}
+	return s.Health.Why
+}
+
+// warnOfLostQuorum explains what it means that none of the nodes has a leader. A node says so itself only after a
+// delay, and only if it is unsealed.
+func warnOfLostQuorum(c *cli.Env, nodes ...status) {
+	anyMember := false
+	for _, s := range nodes {
+		if s.Leader.IsSelf || s.leader() != "" {
+			return
+		}
+		removed := s.Health.Subcode == wire.SubcodeRemoved
+		if s.Health.Initialized && !removed {
+			anyMember = true
+		}
+	}
+	if !anyMember {
+		return
+	}
+
+	c.Note("warning: no leader was found; if this lasts more than a few seconds, the cluster has probably lost its " +
+		"quorum, and can't handle requests until a majority of its voters can reach each other")
+	c.Note("start the stopped nodes, and check the network; only if a majority is permanently lost, see: " +
+		"signet operator recover --help")
+}
+
+// logProgress says how much of the Raft log the node has applied.
+func (s status) logProgress() cli.Variant {
+	applied := s.Leader.RaftAppliedIndex
+	committed := s.Leader.RaftCommittedIndex
+	return cli.Variant{
+		Piped:    fmt.Sprintf("applied to entry %d of %d", applied, committed),
+		Terminal: fmt.Sprintf("%d of %d entries applied", applied, committed),
+	}
+}
+
+// sharesEntered describes the progress of unsealing at a terminal.
+func (s status) sharesEntered() string {
+	seal := s.Seal
+	switch {
+	case !seal.Initialized || seal.T == 0:
+		return unsealProgress(seal)
+	case !seal.Sealed:
+		return fmt.Sprintf("complete (requires %d of %d shares)", seal.T, seal.N)
+	}
+
+	text := fmt.Sprintf("%d of %d required shares entered", seal.Progress, seal.T)
+	if seal.Waiting != "" && !hasAutoUnseal(seal) {
+		text += "; " + cli.Printable(seal.Waiting)
 	}
 	return text
 }
@@ -165,7 +233,7 @@ func readStatus(ctx context.Context, cl *client.Client) (s status, err error) {
 }
 
 // autoUnsealText describes the state of auto-unseal.
-func autoUnsealText(s wire.SealStatus) string {
+func autoUnsealText(s wire.SealStatus) cli.Variant {
 	text := "no"
 	if s.RecoverySeal {
 		text = "yes"
@@ -173,13 +241,19 @@ func autoUnsealText(s wire.SealStatus) string {
 	if ttl := s.SealTokenTTL; ttl != nil {
 		text += " (time left on the seal's token: " + cli.Seconds(*ttl, "none") + ")"
 	}
+
+	cell := cli.Variant{Piped: text, Terminal: text}
 	if s.Waiting != "" && hasAutoUnseal(s) {
-		text += ", but waits: " + cli.Printable(s.Waiting)
+		cell.Piped += ", but waits: " + cli.Printable(s.Waiting)
+		cell.Terminal += ", but the node is still sealed: " + cli.Printable(s.Waiting)
 	}
 	if s.Migration {
-		text += "; but the configuration of this node has other seals, so it may not: see 'signet operator migrate-seal'"
+		cell.Piped += "; but the configuration of this node has other seals, so it may not: " +
+			"see 'signet operator migrate-seal'"
+		cell.Terminal += "; this node's seal blocks differ from the cluster's seals: " +
+			"see 'signet operator migrate-seal --help'"
 	}
-	return text
+	return cell
 }
 
 func unsealProgress(s wire.SealStatus) string {

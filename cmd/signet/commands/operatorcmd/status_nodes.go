@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
+	"fmt"
 	"sync"
 	"syscall"
 
@@ -25,30 +25,26 @@ type nodeStatus struct {
 // node's error. If any node is sealed, it returns cli.ErrSealedShown.
 func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	nodes := statusesOf(ctx, c, cfg)
-	responded, sealed := 0, false
-	rows := []cli.Row{{"ADDRESS", "ROLE", "SEALED", "HEALTH", "LEADER", "VERSION"}}
+	sealed := false
+	var responded []status
 	var reasons []string // these are too long for the table at a terminal, so they follow it
 	for _, n := range nodes {
 		if n.err != nil {
-			rows = append(rows, statusRow(c, cli.Row{n.Address, "-", "-"}, "no answer", "no answer: "+n.Error, "-", "-"))
 			reasons = append(reasons, n.Address+": "+n.Error)
 			continue
 		}
-		s := n.Status
-		brief := *s
-		if brief.Health.Why = ""; s.Health.Reason != "" && s.Health.Why != "" {
-			reasons = append(reasons, n.Address+": "+s.Health.Why)
+		if why := n.Status.explanation(); why != "" {
+			reasons = append(reasons, n.Address+": "+why)
 		}
-		responded, sealed = responded+1, sealed || s.Seal.Sealed
-		first := cli.Row{n.Address, s.role(), s.Seal.Sealed}
-		rows = append(rows, statusRow(c, first, brief.health(), s.health(), s.leader(), s.Seal.Version))
+		responded = append(responded, *n.Status)
+		sealed = sealed || n.Status.Seal.Sealed
 	}
-	if responded == 0 && errors.Is(nodes[0].err, syscall.ECONNREFUSED) {
+	if len(responded) == 0 && errors.Is(nodes[0].err, syscall.ECONNREFUSED) {
 		return cli.WithHints(nodes[0].err, "no other node responds either; SIGNET_ADDR is "+cli.AddressInUse())
-	} else if responded == 0 {
+	} else if len(responded) == 0 {
 		return nodes[0].err
 	}
-	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(rows...)); err != nil {
+	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(nodeRows(nodes)...)); err != nil {
 		return err
 	}
 	if format, _ := c.Format(); format != "json" && c.ToTerminal() {
@@ -77,6 +73,7 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 		c.Note(findings)
 	}
 	warnOfOtherClusters(c, nodes)
+	warnOfLostQuorum(c, responded...)
 	if sealed {
 		return cli.ErrSealedShown
 	}
@@ -133,11 +130,34 @@ func warnOfOtherClusters(c *cli.Env, nodes []nodeStatus) {
 	}
 }
 
-// statusRow appends a node's health, leader, and version to its first cells. Scripts may read the full health from a
-// pipe, so it stays in its place there, but it shares one cell with the rest of the row and doesn't widen the others.
-func statusRow(c *cli.Env, first cli.Row, brief, full, leader, version string) cli.Row {
-	if c.ToTerminal() || brief == full {
-		return append(first, brief, leader, version)
+// nodeRows returns the table of several nodes.
+//
+// Scripts may read the full health from a pipe, so it stays there. To keep a long one from widening or splitting the
+// table, the last three columns share one cell, which is padded to fit the brief health.
+func nodeRows(nodes []nodeStatus) []cli.Row {
+	healthWidth := len("unreachable")
+	leaderWidth := len("LEADER")
+	for _, n := range nodes {
+		if n.err == nil {
+			healthWidth = max(healthWidth, len(n.Status.briefHealth()))
+			leaderWidth = max(leaderWidth, len(n.Status.leader()))
+		}
 	}
-	return append(first, strings.Join([]string{full, cli.Cell(leader), cli.Cell(version)}, "  "))
+	lastColumns := func(full, brief, leader, version string) cli.Variant {
+		rest := fmt.Sprintf("%-*s  %s", leaderWidth, cli.Cell(leader), cli.Cell(version))
+		return cli.Variantf("%-*v  %s", healthWidth, cli.Variant{Piped: cli.Cell(full), Terminal: brief}, rest)
+	}
+
+	rows := []cli.Row{{"ADDRESS", "ROLE", "SEALED", lastColumns("HEALTH", "HEALTH", "LEADER", "VERSION")}}
+	for _, n := range nodes {
+		if n.err != nil {
+			rows = append(rows, cli.Row{n.Address, "-", "-", lastColumns("no answer: "+n.Error, "unreachable", "", "")})
+			continue
+		}
+
+		s := n.Status
+		last := lastColumns(s.health(), s.briefHealth(), s.leader(), s.Seal.Version)
+		rows = append(rows, cli.Row{n.Address, s.role(), s.Seal.Sealed, last})
+	}
+	return rows
 }

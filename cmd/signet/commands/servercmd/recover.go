@@ -44,6 +44,7 @@ before you start any of them.`,
 	}
 	file := cmd.Flags().String("config", "", "configuration `file` of the node")
 	preview := cmd.Flags().Bool("preview", false, "show this node's state without changing anything")
+	confirmer := cli.NewConfirmer(c, cmd)
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if *file == "" {
 			return cli.Usage(cmd,
@@ -66,7 +67,7 @@ before you start any of them.`,
 		case err != nil:
 			return err
 		}
-		return errors.Join(recoverCluster(c, r, *preview), r.Close())
+		return errors.Join(recoverCluster(ctx, c, confirmer, r, *preview), r.Close())
 	})
 }
 
@@ -88,12 +89,14 @@ type recoveredServer struct {
 	Voter   bool   `json:"voter"`
 }
 
-func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
+func recoverCluster(ctx context.Context, c *cli.Env, q *cli.Confirmer, r *members.Recovery, preview bool) error {
 	found := r.Survivor()
 	out := describeSurvivor(found, found.Servers, found.MemberList)
 	if preview {
 		return c.Print(out, recoveredTable(out))
 	}
+
+	c.Note("before the recovery:")
 	if err := recoveredTable(out)(c.Stderr); err != nil {
 		return err
 	}
@@ -105,12 +108,20 @@ func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
 	if err != nil {
 		return cli.WithHints(err, "nothing was changed")
 	}
+	err = q.Ask(ctx, "yes", func() string {
+		return "this permanently removes " + strings.Join(dead, ", ") + " from the cluster"
+	})
+	if err != nil {
+		return err
+	}
+
 	memberList, err := r.RemoveDead(dead)
 	if err != nil {
 		return cli.WithHints(err, "run the same command again: it resumes where it stopped")
 	}
 	out = describeSurvivor(found, servers, memberList)
 	out.GivenUp, out.Changed = dead, true
+	c.Note("after the recovery:")
 	if err := c.Print(out, recoveredTable(out)); err != nil {
 		return err
 	}
@@ -126,6 +137,8 @@ func readNodeIDs(c *cli.Env) ([]string, error) {
 	in := bufio.NewReader(io.LimitReader(c.Stdin, 64<<10))
 	var text string
 	if c.Interactive() {
+		c.Note("warning: a recovery can't be undone, and loses any write that only the lost nodes received, " +
+			"including revocations")
 		c.Note("enter the IDs of the permanently lost nodes, separated by spaces")
 		line, err := in.ReadString('\n')
 		if err != nil && err != io.EOF {
@@ -172,7 +185,7 @@ func recoveredTable(r recoveryReport) func(io.Writer) error {
 		rows = append(rows, cli.Row{"member", s.NodeID + ", " + part + ", at " + s.Address})
 	}
 	for _, id := range r.GivenUp {
-		rows = append(rows, cli.Row{"given up", id})
+		rows = append(rows, cli.Row{cli.Variant{Piped: "given up", Terminal: "removed"}, id})
 	}
 	return cli.Columns(rows...)
 }

@@ -101,10 +101,11 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 		if err != nil {
 			return err
 		}
+		out.Opened = true
 		out.Changes, out.table = changes, changeRows(changes)
 	}
 	if f.DryRun {
-		return c.Print(out, restoreTable(out))
+		return c.PrintVerdict(out, out.Opened || !f.RequireOpen, restoreTable(out))
 	}
 	done, err := r.Commit()
 	switch {
@@ -149,11 +150,16 @@ func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dr
 		c.Note("warning: the configured auto-unseal can't decrypt the backup, so shares are needed: " + cli.Printable(err.Error()))
 	}
 	advised := false
-	for more := shareReader(ctx, c, "share of "+out.sharesOrigin()); ; {
+	for more := shareReader(ctx, c, "unseal key share of "+out.sharesOrigin()); ; {
 		share, err := more()
 		if cli.IsUsage(err) && dryRun {
-			if out.unopened = out.refused > 0 || len(out.Given) > 0 || !cli.IsNoSecret(err); out.unopened {
-				c.Note("warning: the backup was NOT opened, so a restore with this input would fail: " + cli.Printable(err.Error()))
+			out.badInput = out.refused > 0 || len(out.Given) > 0 || !cli.IsNoSecret(err)
+			if out.badInput {
+				c.Note("warning: the backup was NOT opened, so a restore with this input would fail: " +
+					cli.Printable(err.Error()))
+			} else {
+				c.Note("warning: the backup was NOT opened because no shares were entered, " +
+					"so this dry run doesn't show that you can restore it")
 			}
 			return nil // the input has no more shares, but a dry run can continue
 		}

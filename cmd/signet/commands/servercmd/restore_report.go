@@ -24,11 +24,12 @@ type restoreReport struct {
 	Accepted   bool               `json:"resurrection_accepted"`
 	Changes    any                `json:"changes,omitzero"` // the restore's changes; nil if the backup was not decrypted
 	New        *restoredCluster   `json:"cluster,omitzero"`
+	Opened     bool               `json:"opened"` // whether the whole backup was decrypted
 
 	table    []cli.Row // the Changes field, formatted as table rows
 	rekeyed  bool      // whether the tombstones have newer shares than the backup
 	refused  int       // number of shares that did not count
-	unopened bool      // whether a dry run had input that did not open the backup
+	badInput bool      // whether a dry run had input that did not open the backup
 }
 
 // sharesOrigin completes the phrase "the shares of".
@@ -101,34 +102,72 @@ func restoreTable(r *restoreReport) func(io.Writer) error {
 			rows = append(rows, cli.Row{"", "…"})
 			break
 		}
-		rows = append(rows, cli.Row{fmt.Sprintf("share %d", i+1), "commitment " + commitment + "…"})
+		rows = append(rows, cli.Row{fmt.Sprintf("share %d", i+1), cli.Variantf("%v %s…",
+			variant("commitment", "fingerprint"), commitment)})
 	}
 	for _, w := range s.WrappedBy {
 		rows = append(rows, cli.Row{"or with", w})
 	}
 	if len(r.Given) > 0 {
-		rows = append(rows, cli.Row{"given", "good shares " + strings.Trim(fmt.Sprint(r.Given), "[]")})
+		numbers := strings.Trim(fmt.Sprint(r.Given), "[]")
+		rows = append(rows, cli.Row{variant("given", "shares accepted"), variant("good shares "+numbers, numbers)})
 	}
-	if r.unopened {
-		rows = append(rows, cli.Row{"opened", fmt.Sprintf("NO: %d good shares of the %d needed, %d refused", len(r.Given), s.Threshold, r.refused)})
+	if r.badInput { // scripts expect the row here in this case, and new rows only at the end
+		rows = append(rows, r.openedRow())
 	}
-	switch {
-	case r.Tombstones != nil && r.Tombstones.Index < r.Backup.Index:
-		t := r.Tombstones
-		rows = append(rows, cli.Row{"tombstones", fmt.Sprintf("state as of %s, index %d: before the backup, so a restore takes them only if nothing changed in between; later changes are unknown", t.Time.Format(time.RFC3339), t.Index)})
-	case r.Tombstones != nil:
-		t := r.Tombstones
-		rows = append(rows, cli.Row{"tombstones", fmt.Sprintf("state as of %s, index %d: its last change is %s after that of the backup; later changes are unknown", t.Time.Format(time.RFC3339), t.Index, t.After)})
-	case r.Accepted:
-		rows = append(rows, cli.Row{"tombstones", "none: it was accepted that destructions, revocations and blocks since the backup are undone"})
-	default:
-		rows = append(rows, cli.Row{"tombstones", "none: to restore, give --tombstones FILE or --accept-resurrection"})
-	}
+
+	rows = append(rows, cli.Row{"tombstones", r.tombstonesText()})
 	rows = append(rows, r.table...)
 	if n := r.New; n != nil {
-		rows = append(rows, cli.Row{"node", n.NodeID}, cli.Row{"cluster epoch", n.Epoch}, cli.Row{"restore generation", n.Generation}, cli.Row{"index", n.Index}, cli.Row{"root token", n.RootToken.Reveal()})
+		rows = append(rows,
+			cli.Row{variant("node", "restored to node"), n.NodeID},
+			cli.Row{variant("cluster epoch", "new cluster epoch"), n.Epoch},
+			cli.Row{variant("restore generation", "new restore generation"), n.Generation},
+			cli.Row{variant("index", "new index"), n.Index},
+			cli.Row{"root token", n.RootToken.Reveal()},
+		)
+	}
+	if r.DryRun && !r.badInput {
+		rows = append(rows, r.openedRow())
 	}
 	return cli.Columns(rows...)
+}
+
+// variant returns a cell that keeps its original text for scripts.
+func variant(piped, terminal string) cli.Variant {
+	return cli.Variant{Piped: piped, Terminal: terminal}
+}
+
+// openedRow says whether a dry run decrypted the backup.
+func (r *restoreReport) openedRow() cli.Row {
+	if r.Opened {
+		return cli.Row{"opened", variant("yes", "yes (this was a dry run, so nothing was changed)")}
+	}
+	return cli.Row{"opened", variant(
+		fmt.Sprintf("NO: %d good shares of the %d needed, %d refused", len(r.Given), r.Opens.Threshold, r.refused),
+		fmt.Sprintf("NO: %d of %d required shares accepted, %d rejected", len(r.Given), r.Opens.Threshold, r.refused),
+	)}
+}
+
+// tombstonesText says up to when the restore knows about deletions and revocations.
+func (r *restoreReport) tombstonesText() cli.Variant {
+	t := r.Tombstones
+	switch {
+	case t == nil && r.Accepted:
+		return variant("none: it was accepted that destructions, revocations and blocks since the backup are undone",
+			"none, so anything that was destroyed, revoked, or blocked after the backup comes back")
+	case t == nil:
+		return variant("none: to restore, give --tombstones FILE or --accept-resurrection",
+			"none (a real restore needs --tombstones FILE or --accept-resurrection)")
+	}
+
+	age := variant("its last change is "+t.After+" after that of the backup", t.After+" newer than the backup")
+	if t.Index < r.Backup.Index {
+		age = variant("before the backup, so a restore takes them only if nothing changed in between",
+			"older than the backup, so usable only if nothing changed in between")
+	}
+	later := variant("later changes are unknown", "repeat any later revocations")
+	return cli.Variantf("state as of %s, index %d: %v; %v", t.Time.Format(time.RFC3339), t.Index, age, later)
 }
 
 // shownShares is the maximum number of unseal shares that the printed report lists.
@@ -136,39 +175,57 @@ const shownShares = 16
 
 // changeRows lists the changes made by a restore, omitting categories with none.
 func changeRows(c *snapshot.Changes) []cli.Row {
-	rows := []cli.Row{{"disabled", cli.Variantf("%v of %v, until each is enabled%s",
-		cli.Count(c.Suspended, "version", "versions"), cli.Count(c.Keys, "key", "keys"), namesSuffix(c.Names, c.Keys))}}
-	add := func(n int, label, singular, plural, suffix string) {
+	rows := []cli.Row{{"disabled", cli.Variantf("%v of %v, %v%s",
+		cli.Count(c.Suspended, "version", "versions"), cli.Count(c.Keys, "key", "keys"),
+		variant("until each is enabled", "until you enable them"), namesSuffix(c.Names, c.Keys))}}
+
+	// At a terminal, a row has the noun, in the plural if necessary, and then the detail. Scripts get the piped text.
+	add := func(n int, label any, noun, detail, piped, names string) {
 		if n > 0 {
-			rows = append(rows, cli.Row{label, cli.Variantf("%v%s", cli.Count(n, singular, plural), suffix)})
+			terminal := cli.Count(n, noun, noun+"s").Terminal + detail + names
+			rows = append(rows, cli.Row{label, variant(fmt.Sprintf("%d %s%s", n, piped, names), terminal)})
 		}
 	}
-	add(c.Kept, "suspended", "version that was suspended before", "versions that were suspended before", "")
-	add(c.Cancelled, "erased", "version that was pending", "versions that were pending", "")
-	add(c.Marked, "spent", "version that can no longer encrypt, because its encryption count is unknown; rotate its key",
-		"versions that decrypt, when enabled, and encrypt no more: how often they did is not known; rotate their keys", "")
-	add(c.Tokens, "revoked", "auth token", "auth tokens", "")
-	add(c.SecretIDs, "revoked", "secret id", "secret ids", "")
-	add(c.Families, "revoked", "refresh token family; its user logs in again, and the grant stays",
+
+	add(c.Kept, "suspended", "key version", " (already suspended before the restore)",
+		"versions that were suspended before", "")
+	add(c.Cancelled, "erased", "pending key version", "", "versions that were pending", "")
+	add(c.Marked, "spent", "key version", "; to encrypt again, enable and then rotate each encryption key",
+		"versions that decrypt, when enabled, and encrypt no more: how often they did is not known; rotate their keys",
+		"")
+
+	add(c.Tokens, "revoked", "auth token", "", "auth tokens", "")
+	add(c.SecretIDs, "revoked", "secret ID", "", "secret ids", "")
+	add(c.Families, "revoked", "OAuth login", " with refresh tokens; users must log in again, but keep their grants",
 		"refresh token families; their users log in again, and their grants stay", "")
-	add(c.JoinTokens, "revoked", "join token", "join tokens", "")
-	add(c.Roles, "closed", "role that allowed logins without a secret id; it requires one now",
+	add(c.JoinTokens, "revoked", "join token", "", "join tokens", "")
+
+	add(c.Roles, variant("closed", "restricted"), "AppRole role", "; logins now require a secret ID",
 		"roles that took logins without a secret id; they ask for one now", "")
-	add(c.LoginRoles, "closed", "role for JWTs, people, service accounts, or certificates; check it, and write it again to open it",
+	add(c.LoginRoles, "closed", "jwt, oidc, kubernetes, or cert role",
+		"; to allow logins, review each role and write it again",
 		"roles for JWTs, people, service accounts and certificates; check each, and write it again to open it", "")
-	add(c.ForeignIssuers, "closed", "foreign issuer; check it, and write it again to open it",
+	add(c.ForeignIssuers, "closed", "foreign issuer",
+		"; to accept its tokens, review each issuer and write it again",
 		"foreign issuers; check each, and write it again to open it", "")
-	add(c.Destroyed, "kept dead", "destroyed key", "destroyed keys", namesSuffix(c.DestroyedKeys, c.Destroyed))
-	add(c.Ended, "kept dead", "version", "versions", namesSuffix(c.EndedKeys, len(c.EndedKeys)))
+
+	add(c.Destroyed, "kept dead", "key", "", "destroyed keys", namesSuffix(c.DestroyedKeys, c.Destroyed))
+	add(c.Ended, variant("kept dead", "kept restricted"), "key version",
+		" (retired, suspended, compromised, or destroyed after the backup)",
+		"versions", namesSuffix(c.EndedKeys, len(c.EndedKeys)))
 	destroyAt := c.FirstDestroy.Format(time.RFC3339)
-	add(c.Deleted, "kept deleted", "key, to be destroyed at "+destroyAt+" unless it or its engine is undeleted",
-		"keys, to be destroyed from "+destroyAt+" on unless they or their engines are undeleted", namesSuffix(c.DeletedKeys, c.Deleted))
-	add(c.Blocked, "kept blocked", "application", "applications", "")
-	add(c.Issued, "kept revoked", "issued token or cut-off", "tokens of issuers, and cut-offs", "")
-	add(c.Lost, "lost", "key created since the backup, which a later backup restores unless a new key takes its name",
-		"keys made since the backup, which a later backup brings back unless new keys take their names", namesSuffix(c.LostKeys, c.Lost))
-	add(c.LostVersions, "lost", "version created since the backup, which a later backup restores",
-		"versions made since the backup, which a later backup brings back", namesSuffix(c.LostVersionNames, c.LostVersions))
+	add(c.Deleted, "kept deleted", "key", " (to keep a key, undelete it or its engine before "+destroyAt+")",
+		"keys, to be destroyed from "+destroyAt+" on unless they or their engines are undeleted",
+		namesSuffix(c.DeletedKeys, c.Deleted))
+	add(c.Blocked, "kept blocked", "application", "", "applications", "")
+	add(c.Issued, variant("kept revoked", "reapplied"), "JWT revocation", "", "tokens of issuers, and cut-offs", "")
+
+	add(c.Lost, "lost", "key", " created after the backup (a newer backup can restore a key unless you reuse its name)",
+		"keys made since the backup, which a later backup brings back unless new keys take their names",
+		namesSuffix(c.LostKeys, c.Lost))
+	add(c.LostVersions, "lost", "key version", " created after the backup (recoverable from a newer backup)",
+		"versions made since the backup, which a later backup brings back",
+		namesSuffix(c.LostVersionNames, c.LostVersions))
 	return rows
 }
 

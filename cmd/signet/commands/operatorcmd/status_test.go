@@ -1,0 +1,56 @@
+package operatorcmd
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func TestStatusExplainsALostQuorum(t *testing.T) {
+	t.Parallel()
+	leaderless := status{Health: wire.Health{Initialized: true, Reason: wire.NoLeader}}
+	for name, c := range map[string]struct {
+		nodes []status
+		want  bool
+	}{
+		"no leader":       {[]status{leaderless}, true},
+		"sealed":          {[]status{{Health: wire.Health{Initialized: true, Reason: wire.Sealed}}}, true},
+		"not initialized": {[]status{{}}, false},
+		"removed":         {[]status{{Health: wire.Health{Initialized: true, Subcode: wire.SubcodeRemoved}}}, false},
+		"another leads":   {[]status{leaderless, {Leader: wire.Leader{IsSelf: true}}}, false},
+		"another follows": {[]status{leaderless, {Leader: wire.Leader{LeaderAddress: "https://n1"}}}, false},
+	} {
+		var stderr strings.Builder
+		warnOfLostQuorum(&cli.Env{Stderr: &stderr}, c.nodes...)
+		if got := strings.Contains(stderr.String(), "quorum"); got != c.want {
+			t.Errorf("%s: printed %q, want a warning: %t", name, &stderr, c.want)
+		}
+	}
+}
+
+func TestLongHealthKeepsOtherRowsAligned(t *testing.T) {
+	t.Parallel()
+	reason := strings.Repeat("long ", 40)
+	rows := nodeRows([]nodeStatus{
+		{Address: "a", Error: reason, err: errors.New(reason)},
+		{Address: "b", Status: &status{Leader: wire.Leader{LeaderAddress: "https://n1"}}},
+	})
+	var out strings.Builder
+	if err := cli.Columns(rows...)(&out); err != nil {
+		t.Fatal(err)
+	}
+
+	lines := strings.Split(out.String(), "\n")
+	if strings.Index(lines[0], "LEADER") != strings.Index(lines[2], "https://n1") {
+		t.Errorf("the leader isn't below its heading:\n%s", &out)
+	}
+	if len(lines[0]) > len(reason) {
+		t.Errorf("the reason widened the table:\n%s", &out)
+	}
+	if !strings.Contains(lines[1], reason) {
+		t.Errorf("the reason is missing:\n%s", &out)
+	}
+}
