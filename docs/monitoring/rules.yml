@@ -18,7 +18,7 @@ groups:
             >= max by (job, alarm) (signet_alarm_threshold_events{alarm="policy_refusals"})
         labels: {severity: warning}
         annotations:
-          summary: "Policies refused many requests"
+          summary: "Policies denied many requests"
           runbook: docs/monitoring/alarms.md#policy_refusals
       - alert: SignetNewNetwork
         expr: sum by (job, alarm) (signet_alarm_active{alarm="new_network"}) > 0
@@ -60,25 +60,25 @@ groups:
         expr: sum by (job, alarm) (signet_alarm_active{alarm="refresh_shared"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Two holders keep refreshing the same login"
+          summary: "Two clients are using the refresh tokens of the same login"
           runbook: docs/monitoring/alarms.md#refresh_shared
       - alert: SignetWrappingReuse
         expr: sum by (job, alarm) (signet_alarm_active{alarm="wrapping_reuse"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A wrapping token was presented after its one use"
+          summary: "A wrapping token was presented again after it was used"
           runbook: docs/monitoring/alarms.md#wrapping_reuse
       - alert: SignetNodeReplaced
         expr: sum by (job, alarm) (signet_alarm_active{alarm="node_replaced"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A node with other data took the place of a silent member"
+          summary: "A new node replaced an unreachable node with the same ID"
           runbook: docs/monitoring/alarms.md#node_replaced
       - alert: SignetAuditTampered
         expr: max by (job, alarm, node_id) (signet_audit_open_findings{alarm="audit_tampered"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The audit log of {{ $labels.node_id }} contradicts its checkpoint"
+          summary: "The audit log of {{ $labels.node_id }} does not match its signed checkpoint"
           runbook: docs/monitoring/alarms.md#audit_tampered
       - alert: SignetAuditLogReplaced
         expr: max by (job, alarm, node_id) (signet_audit_open_findings{alarm="audit_log_replaced"}) > 0
@@ -98,7 +98,7 @@ groups:
         expr: signet_alarm_active{alarm="audit_checkpoint_old"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "The audit records of {{ $labels.instance }} get no checkpoint"
+          summary: "{{ $labels.instance }} is failing to create audit checkpoints"
           runbook: docs/monitoring/alarms.md#audit_checkpoint_old
       - alert: SignetAuditWitnessSilent
         expr: signet_alarm_active{alarm="audit_witness_silent"} > 0
@@ -122,13 +122,13 @@ groups:
         expr: signet_alarm_active{alarm="seal_token_expiry"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "The token of a transit seal of {{ $labels.instance }} expires soon"
+          summary: "The transit auto-unseal token of {{ $labels.instance }} expires soon"
           runbook: docs/monitoring/alarms.md#seal_token_expiry
       - alert: SignetIssuerKeysOld
         expr: signet_alarm_active{alarm="issuer_keys_old"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot fetch the keys of another issuer"
+          summary: "{{ $labels.instance }} cannot fetch the keys of an external issuer"
           runbook: docs/monitoring/alarms.md#issuer_keys_old
   - name: signet-operations
     rules:
@@ -144,7 +144,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is sealed or does not serve"
+          summary: "{{ $labels.instance }} is sealed or cannot handle requests"
           runbook: docs/troubleshooting.md#requests-fail
       - alert: SignetNoLeader
         expr: sum by (job) (signet_leader) == 0
@@ -233,19 +233,19 @@ groups:
         expr: increase(signet_seal_unwrap_failures_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A seal of {{ $labels.instance }} did not unwrap the root key"
+          summary: "An auto-unseal attempt failed on {{ $labels.instance }}"
           runbook: docs/troubleshooting.md#starting-and-unsealing
       - alert: SignetConnectionsRefused
         expr: increase(signet_connections_refused_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses connections"
+          summary: "{{ $labels.instance }} is rejecting connections from a client that has too many open"
           runbook: docs/operations.md#connections
       - alert: SignetAlarmsIncomplete
         expr: signet_alarm_silent_peers > 0 or increase(signet_alarm_dropped_networks_total[1h]) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The alarms of {{ $labels.instance }} miss a member or some networks"
+          summary: "The alarms of {{ $labels.instance }} are incomplete because a node's events or some client networks are not being counted"
           runbook: docs/monitoring/alarms.md#limits
