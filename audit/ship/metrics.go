@@ -18,13 +18,18 @@ func (s *Shipper) Collectors() []prometheus.Collector {
 			labels["sink"] = w.Name
 			all = append(all, prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help, ConstLabels: labels}, func() float64 { return float64(value()) }))
 		}
-		gauge("signet_audit_sink_up", "0 from a failed delivery to the sink until the next confirmed one, otherwise 1.", w.up)
-		gauge("signet_audit_sink_lag_records", "Audit records that are written and not yet sent to the sink.", w.lagRecords)
+		gauge("signet_audit_sink_up", "1 unless the latest delivery to the audit sink failed.", w.up)
+		gauge("signet_audit_sink_lag_records", "Audit records that are waiting to be sent to the sink.", w.lagRecords)
 		gauge("signet_audit_sink_lag_seconds", "Age of the oldest audit record that is not yet sent to the sink; 0 if there is none.", w.lagSeconds)
-		counter("signet_audit_sink_sent_records_total", "Audit records sent to the sink, including repeats.", prometheus.Labels{}, w.sent.Load)
-		counter("signet_audit_sink_failures_total", "Failed attempts to deliver to the sink or to save its cursor.", prometheus.Labels{}, w.failures.Load)
+		counter("signet_audit_sink_sent_records_total",
+			"Audit records sent to the sink, including records that were sent again.", prometheus.Labels{}, w.sent.Load)
+		counter("signet_audit_sink_failures_total",
+			"Failed attempts to deliver audit records to the sink, or to save the delivery position.",
+			prometheus.Labels{}, w.failures.Load)
 		for reason, count := range w.lost {
-			counter("signet_audit_sink_lost_records_total", "Audit records that the sink will never get, by reason: pruned, missing, damaged or rejected.", prometheus.Labels{"reason": reason}, count.Load)
+			counter("signet_audit_sink_lost_records_total",
+				"Audit records that will never reach the sink, by reason: pruned, missing, damaged, or rejected.",
+				prometheus.Labels{"reason": reason}, count.Load)
 		}
 	}
 	return all

@@ -173,6 +173,6 @@ func (s *Service) autoUnsealRecord() *audit.Record {
 
 // UnwrapCollector returns the counter of failed auto-unseal attempts.
 func (s *Service) UnwrapCollector() prometheus.Collector {
-	opts := prometheus.CounterOpts{Name: "signet_seal_unwrap_failures_total", Help: "Times a configured seal did not unwrap the root key."}
+	opts := prometheus.CounterOpts{Name: "signet_seal_unwrap_failures_total", Help: "Failed attempts to decrypt the root key with an auto-unseal provider."}
 	return prometheus.NewCounterFunc(opts, func() float64 { return float64(s.autoUnseal.failures.Load()) })
 }

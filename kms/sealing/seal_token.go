@@ -55,10 +55,13 @@ func (s *Service) SealTokens() (ttl *int64, warning string) {
 func (s *Service) SealTokenCollector() prometheus.Collector {
 	desc := func(name, help string) *prometheus.Desc { return prometheus.NewDesc(name, help, []string{"seal"}, nil) }
 	return &sealTokenCollector{
-		service:  s,
-		ttl:      desc("signet_seal_token_ttl_seconds", "Remaining lifetime of the token of a transit seal; +Inf if it does not expire."),
-		warning:  desc("signet_seal_token_warning", "1 while the token of a transit seal cannot be renewed indefinitely."),
-		failures: desc("signet_seal_token_renewal_failures_total", "Failed renewals of the token of a transit seal."),
+		service: s,
+		ttl: desc("signet_seal_token_ttl_seconds",
+			"Time until the token for transit auto-unseal expires, or +Inf if it doesn't expire."),
+		warning: desc("signet_seal_token_warning",
+			"1 if the token for transit auto-unseal will eventually expire because it can't be renewed indefinitely."),
+		failures: desc("signet_seal_token_renewal_failures_total",
+			"Failed attempts to renew the token for transit auto-unseal."),
 	}
 }
 

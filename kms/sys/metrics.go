@@ -30,7 +30,8 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	public = []prometheus.Collector{
 		gauge("signet_initialized", "1 once the cluster is initialized.", func() float64 { return boolValue(s.replica.Initialized()) }),
 		gauge("signet_sealed", "1 while the node is sealed.", func() float64 { return boolValue(s.replica.View() == nil) }),
-		gauge("signet_serving", "1 while the node answers requests that need a key or a token.", func() float64 { return boolValue(s.Health().Serving) }),
+		gauge("signet_serving", "1 if the node is ready to handle requests that need a key or a token.",
+			func() float64 { return boolValue(s.Health().Serving) }),
 	}
 	count := func(pick func(keys, versions, tokens, policies int) int) func() float64 {
 		return func() float64 {
@@ -53,19 +54,24 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	private = []prometheus.Collector{
 		gauge("signet_cpu_waiting_requests", "Requests that are waiting for CPU time for an expensive operation.",
 			func() float64 { return float64(s.node.CPU.Waiting() + s.node.Keygen.Waiting()) }),
-		gauge("signet_keys", "Keys.", count(func(k, _, _, _ int) int { return k })),
-		gauge("signet_key_versions", "Versions of all keys.", count(func(_, v, _, _ int) int { return v })),
-		gauge("signet_tokens", "Tokens, including expired ones that await removal.", count(func(_, _, t, _ int) int { return t })),
-		gauge("signet_policies", "Policies.", count(func(_, _, _, p int) int { return p })),
-		gauge("signet_oauth_clients", "OAuth clients of all issuers.", countOAuth(func(c, _ int) int { return c })),
-		gauge("signet_oauth_grants", "Grants of users to OAuth clients, including those whose logins have all ended.", countOAuth(func(_, g int) int { return g })),
-		gauge("signet_issued_entries", "Records kept for issued tokens: revoked and used tokens, and revoked-before times of subjects and applications.", func() float64 {
-			v := s.replica.View()
-			if v == nil {
-				return 0
-			}
-			return float64(v.CountIssued().All())
-		}),
+		gauge("signet_keys", "Number of keys.", count(func(k, _, _, _ int) int { return k })),
+		gauge("signet_key_versions", "Total number of key versions.", count(func(_, v, _, _ int) int { return v })),
+		gauge("signet_tokens", "Number of stored tokens, including expired ones that haven't been removed yet.",
+			count(func(_, _, t, _ int) int { return t })),
+		gauge("signet_policies", "Number of policies.", count(func(_, _, _, p int) int { return p })),
+		gauge("signet_oauth_clients", "Number of OAuth clients, across all issuers.",
+			countOAuth(func(c, _ int) int { return c })),
+		gauge("signet_oauth_grants",
+			"Number of OAuth grants, including those whose refresh tokens have all expired or been revoked.",
+			countOAuth(func(_, g int) int { return g })),
+		gauge("signet_issued_entries",
+			"Stored records of revoked JWTs, used single-use JWTs, and revocations by subject or application.", func() float64 {
+				v := s.replica.View()
+				if v == nil {
+					return 0
+				}
+				return float64(v.CountIssued().All())
+			}),
 		gauge("signet_audit_healthy", "1 while the audit log can be written.", func() float64 { return boolValue(s.audit.Err() == nil) }),
 	}
 	return public, slices.Concat(private, s.store.Metrics().Collectors(), s.auditCollectors(), s.proposer.Collectors())

@@ -22,8 +22,10 @@ func (c *mountCounts) of(m *mounts.Mount) *atomic.Uint64 {
 
 // Collector returns the metrics that have a series for each transit mount.
 func (s *Service) Collector() prometheus.Collector {
-	keys := prometheus.NewDesc("signet_mount_keys", "Keys of a transit mount, without deleted ones.", []string{"mount"}, nil)
-	requests := prometheus.NewDesc("signet_mount_requests_total", "Requests to this node to use a key of a transit mount, including refused ones.", []string{"mount"}, nil)
+	keys := prometheus.NewDesc("signet_mount_keys", "Number of keys in the transit mount, excluding deleted keys.",
+		[]string{"mount"}, nil)
+	requests := prometheus.NewDesc("signet_mount_requests_total",
+		"Requests to this node to use a key in the transit mount, including rejected requests.", []string{"mount"}, nil)
 	return &mountCollector{s, keys, requests}
 }
 

@@ -70,7 +70,7 @@ func slowLeader(r *run) {
 	before := len(n.Log())
 	r.slowSync(n, logFile(r, n), 500*time.Millisecond, 10*time.Second)
 	r.res.notes = "it remained leader"
-	if strings.Contains(n.Log()[before:], "cannot lead and transferred leadership") {
+	if strings.Contains(n.Log()[before:], "transferred leadership because") {
 		r.res.notes = "it transferred leadership"
 	}
 }

@@ -250,7 +250,7 @@ func TestTheAlarmOfAFindingOutlastsItsNode(t *testing.T) {
 	if got := fixture.SumOf(t, fixture.Scrape(t, other, ""), open); got != 1 {
 		t.Errorf("%s is %v", open, got)
 	}
-	const warning = "warning: open findings against the audit logs: 1; see 'signet audit verify'"
+	const warning = "warning: unacknowledged audit log integrity failures: 1"
 	for _, addresses := range []string{other.URL(), other.URL() + "," + leader.URL()} {
 		if out := status(addresses); strings.Count(out, warning) != 1 {
 			t.Errorf("the status of %s is:\n%s", addresses, out)

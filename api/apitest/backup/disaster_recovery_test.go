@@ -186,7 +186,7 @@ func TestDisasterRestoreWithAutoUnseal(t *testing.T) {
 		t.Errorf("%s", st)
 	}
 	apitest.NoError(t, os.Rename(filepath.Join(dir, "1"), filepath.Join(dir, "away")))
-	if _, code, said := revive(""); code != 2 || !strings.Contains(said, "the seals of the configuration do not open it") || !strings.Contains(said, "module/1") {
+	if _, code, said := revive(""); code != 2 || !strings.Contains(said, "auto-unseal can't decrypt the backup") || !strings.Contains(said, "module/1") {
 		t.Errorf("without the wrapping provider and without shares: %d, %s", code, said)
 	}
 	n, code, said = revive(old.Shares()[2] + "\n" + old.Shares()[0])

@@ -47,7 +47,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 			lost = append(lost, n)
 		}
 	}
-	if code, out := fixture.RecoverNode(t, survivor, lost[0].ID()+"\n"); code != 1 || !strings.Contains(out, "still runs") {
+	if code, out := fixture.RecoverNode(t, survivor, lost[0].ID()+"\n"); code != 1 || !strings.Contains(out, "still running") {
 		t.Errorf("on a node that runs: %d, %s", code, out)
 	}
 	for _, n := range lost {
@@ -55,7 +55,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	}
 	c.Eventually("the survivor says what it needs, and what can be done without it", func() bool {
 		why := survivor.Get("sys/health", "").String()
-		return strings.Contains(why, "2 of its 3 voters have to run") && strings.Contains(why, "operator recover")
+		return strings.Contains(why, "2 of its 3 voters must be running") && strings.Contains(why, "operator recover")
 	})
 	survivor.Kill()
 	withoutPort(t, survivor)
@@ -65,7 +65,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 		t.Errorf("the preview: %d, %s", code, out)
 	}
 	for typed, want := range map[string]string{
-		"\n":                       "no node was declared dead",
+		"\n":                       "no lost nodes were specified",
 		lost[0].ID() + "\n":        "a majority of the voters survives",
 		"nobody\n":                 "no such node",
 		survivor.ID() + "\n":       "is this node",
@@ -77,7 +77,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 		}
 	}
 	code, out = fixture.RecoverNode(t, survivor, lost[0].ID()+"\n"+lost[1].ID()+"\n")
-	if code != 0 || !strings.Contains(out, "cluster epoch  2") || !strings.Contains(out, "wipe the data of") {
+	if code != 0 || !strings.Contains(out, "cluster epoch  2") || !strings.Contains(out, "after the recovery:") {
 		t.Fatalf("recover: %d, %s", code, out)
 	}
 	survivor.NoteOfflineCommand()
@@ -123,7 +123,7 @@ func TestAnEmptyDirectoryIsNotRecovered(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Uninitialized())
 	n.Stop()
-	if code, out := fixture.RecoverNode(t, n, "a\n"); code != 1 || !strings.Contains(out, "holds no cluster state") {
+	if code, out := fixture.RecoverNode(t, n, "a\n"); code != 1 || !strings.Contains(out, "has no cluster data") {
 		t.Errorf("%d, %s", code, out)
 	}
 	if left, err := filepath.Glob(filepath.Join(n.DataDir(), "raft", "snapshots", "*")); err != nil || len(left) != 0 {
@@ -250,7 +250,7 @@ func TestRolledBackVoterIsDetected(t *testing.T) {
 	}
 
 	keeps.Start()
-	const says = "the log of the cluster contradicts what this node has applied"
+	const says = "conflicts with writes that this node has already applied"
 	if code := keeps.Exit(); code != 1 || !strings.Contains(keeps.Log(), says) {
 		t.Errorf("it does not stop, or does not say why: %d, %s", code, keeps.Log())
 	}

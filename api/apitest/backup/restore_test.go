@@ -206,10 +206,10 @@ func TestRestoreRejectsInvalidBackups(t *testing.T) {
 		body any
 		says string
 	}{
-		"cut short":             {raw[:len(raw)-20], "cut short"},
+		"truncated":             {raw[:len(raw)-20], "truncated"},
 		"half":                  {raw[:len(raw)/2], ""},
 		"a flipped bit":         {flipped, ""},
-		"of another cluster":    {fixture.SaveBackup(t, other), "of the cluster " + clusterID(other) + ", and this is " + clusterID(n) + ";"},
+		"of another cluster":    {fixture.SaveBackup(t, other), "of the cluster " + clusterID(other) + ", but this cluster is " + clusterID(n) + ";"},
 		"no backup":             {bytes.Repeat([]byte("no"), 999), "not a gzip file"},
 		"JSON":                  {object{"a": 1}, ""},
 		"something behind it":   {append(bytes.Clone(raw), 0), ""},

@@ -75,7 +75,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 			t.Errorf("%s says nothing", name)
 		}
 	}
-	apitest.Eventually(t, "the log reports a snapshot", func() bool { return strings.Contains(n.Log(), "a scheduled snapshot is on disk") })
+	apitest.Eventually(t, "the log reports a snapshot", func() bool { return strings.Contains(n.Log(), "scheduled backup saved") })
 	whole, _ := fixture.ScheduledSnapshots(t, dir)
 	beside, err := filepath.Glob(filepath.Join(dir, "*.tombstones"))
 	if err != nil || len(beside) < 2 || len(beside) > 3 {

@@ -271,7 +271,7 @@ func TestOversizedBackup(t *testing.T) {
 		t.Errorf("something was staged: %s", got)
 	}
 	apitest.Eventually(t, "the schedule says so", func() bool {
-		return strings.Contains(n.Log(), "cannot be restored into the running cluster") && strings.Contains(string(n.Get("sys/metrics", n.Root()).Body), "\nsignet_snapshot_too_long 1\n")
+		return strings.Contains(n.Log(), "too large to restore") && strings.Contains(string(n.Get("sys/metrics", n.Root()).Body), "\nsignet_snapshot_too_long 1\n")
 	})
 
 	back := c.Add("back")

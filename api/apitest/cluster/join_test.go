@@ -39,7 +39,7 @@ func TestRetryJoin(t *testing.T) {
 	apitest.NoError(t, os.WriteFile(file, []byte(token), 0o644))
 	c.Eventually("it refuses a token file that others can read", func() bool { return strings.Contains(n.Log(), "can be read by others (mode 0644)") })
 	h := n.Get("sys/health", "")
-	if why := apitest.WantStatus(t, h, 501).String(); !strings.Contains(why, "waits to join a cluster") || !strings.Contains(why, "can be read by others") {
+	if why := apitest.WantStatus(t, h, 501).String(); !strings.Contains(why, "can't join the cluster yet") || !strings.Contains(why, "can be read by others") {
 		t.Errorf("it does not say what it waits for: %s", why)
 	}
 	refused := apitest.WantError(t, n.Do(http.MethodPut, "sys/init", "", object{"secret_shares": 1, "secret_threshold": 1}), 400, "bad_request")
@@ -101,8 +101,8 @@ func TestJoinRefusals(t *testing.T) {
 
 	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, "nonsense"), 400, "bad_request"), "malformed join token")
 	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, ""), 400, "bad_request"), "join_token is missing")
-	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, good[:40]), 400, "bad_request"), "it was cut")
-	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, strings.Split(good, ".")[1]), 400, "bad_request"), "only the id")
+	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, good[:40]), 400, "bad_request"), "it was truncated")
+	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, strings.Split(good, ".")[1]), 400, "bad_request"), "not the token itself")
 	apitest.WantText(t, apitest.WantError(t, n.Post("sys/storage/raft/join", "", object{"leader_api_addr": n.URL(), "join_token": good, "retry": true}), 502, "not_admitted"), "retry has no effect")
 	unknownID := good[:10] + "A" + good[11:]
 	if unknownID == good {
@@ -111,7 +111,7 @@ func TestJoinRefusals(t *testing.T) {
 	apitest.WantError(t, fixture.RequestJoin(n, first, others), 400, "invalid_credentials")    // the token is from another cluster
 	apitest.WantError(t, fixture.RequestJoin(n, b.Nodes[0], good), 400, "invalid_credentials") // the request goes to the wrong cluster
 	apitest.WantError(t, fixture.RequestJoin(n, first, unknownID), 400, "invalid_credentials")
-	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials"), "this node's id is n2")
+	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials"), "this node's ID is n2")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
 	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(n, first, forged), 400, "invalid_credentials"), "not in the cluster that issued the join token")
 	if h := n.Get("sys/health", ""); h.Status != 501 {
@@ -121,12 +121,12 @@ func TestJoinRefusals(t *testing.T) {
 	apitest.WantError(t, fixture.RequestJoin(n, first, good), 400, "already_initialized")
 	a.Admitted(n)
 
-	apitest.WantText(t, apitest.WantError(t, first.Post("sys/storage/raft/join-token", root, object{"node_id": "n2"}), 400, "bad_request"), "is a member already")
+	apitest.WantText(t, apitest.WantError(t, first.Post("sys/storage/raft/join-token", root, object{"node_id": "n2"}), 400, "bad_request"), "is already in the cluster")
 	// A second node claims to be n2, first with the used token and then with an unused one.
 	twin := a.Add("n2")
 	twin.Start()
 	apitest.WantError(t, fixture.RequestJoin(twin, first, good), 400, "invalid_credentials")
-	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(twin, first, again), 400, "bad_request"), "is a member already, with other data")
+	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(twin, first, again), 400, "bad_request"), "is already in the cluster with a different data directory")
 	twin.Stop()
 	a.Settle()
 

@@ -87,7 +87,7 @@ func TestUnreachableLeaderIsReported(t *testing.T) {
 
 	links.To(leader).Each((*link.Link).Refuse)
 	const fault = "node n1 at 10.99.1.2:8201: connection closed"
-	shows(fault+"; ask another node", get(replica, "sys/health", ""))
+	shows(fault+"; use another node", get(replica, "sys/health", ""))
 	shows(`signet_leader_unreachable{address="10.99.1.2:8201",cause="connection closed",node_id="r1"} 1`, get(leader, "sys/metrics", leader.Root()))
 	shows(`cannot reach a node's cluster port: node=n1 address=10.99.1.2:8201 cause="connection closed"`, replica.Log)
 	shows(fault, get(leader, "sys/storage/raft/configuration", leader.Root()))

@@ -57,7 +57,7 @@ func TestMembersAreChangedFromAnyNode(t *testing.T) {
 	}
 	apitest.WantStatus(t, f2.Post("transit/keys/replica", root, object{"type": "ed25519"}), 200)
 	refused := apitest.WantError(t, f1.Do(http.MethodPut, "sys/step-down", root, fixture.ServerID(f2.ID())), 400, "bad_request")
-	if !strings.Contains(refused.String(), "has no vote") {
+	if !strings.Contains(refused.String(), "isn't a voter") {
 		t.Errorf("a replica was asked to lead: %s", refused)
 	}
 	apitest.WantStatus(t, f2.Post("sys/storage/raft/promote", root, fixture.ServerID(f2.ID())), 204)
@@ -121,7 +121,7 @@ func TestNodesAreRemoved(t *testing.T) {
 	c := apitest.NewCluster(t, 3)
 	root, leader, f := c.Nodes[0].Root(), c.Leader(), c.Followers()
 	said := apitest.WantError(t, f[0].DoRetrying("POST", "sys/storage/raft/remove-peer", root, fixture.ServerID(f[0].ID())), 400, "bad_request")
-	if !strings.Contains(said.String(), "ask another node") {
+	if !strings.Contains(said.String(), "another node") {
 		t.Errorf("a node was asked to remove itself: %s", said)
 	}
 	// Remove the leader through a follower. The leader transfers leadership first.
@@ -136,7 +136,7 @@ func TestNodesAreRemoved(t *testing.T) {
 		h := leader.Get("sys/health", "")
 		// The new leader may stop replicating to it before the entry arrives. It then knows only that it is refused.
 		why := h.Text("why")
-		return h.Status == 503 && (strings.Contains(why, "was removed from the cluster") || strings.Contains(why, "refuse this node's certificate: it was removed"))
+		return h.Status == 503 && (strings.Contains(why, "was removed from the cluster") || strings.Contains(why, "reject this node's certificate because it was removed"))
 	})
 	leader.Stop()
 	now := c.Leader()
@@ -170,7 +170,7 @@ func TestVoterRemovalNeedsReachableQuorum(t *testing.T) {
 	f[1].Kill()
 	for _, what := range []string{"remove-peer", "demote"} {
 		said := apitest.WantError(t, leader.Post("sys/storage/raft/"+what, root, fixture.ServerID(f[0].ID())), 400, "bad_request")
-		if !strings.Contains(said.String(), "not a majority") || !strings.Contains(said.String(), f[1].ID()) {
+		if !strings.Contains(said.String(), "would lose the quorum") || !strings.Contains(said.String(), f[1].ID()) {
 			t.Errorf("%s of one of the last two that answer: %s", what, said)
 		}
 	}
@@ -181,7 +181,7 @@ func TestVoterRemovalNeedsReachableQuorum(t *testing.T) {
 		t.Errorf("a removed node says %s", r)
 	}
 	c.Eventually("it says that the others refuse it", func() bool {
-		return strings.Contains(f[1].Get("sys/health", "").Text("why"), "the other members refuse this node's certificate")
+		return strings.Contains(f[1].Get("sys/health", "").Text("why"), "the other nodes reject this node's certificate")
 	})
 	f[1].Stop()
 }
@@ -247,7 +247,7 @@ func TestReplicaLearnsOfRemovalAfterRestart(t *testing.T) {
 	replica.Start()
 	c.Eventually("it says that the others refuse it", func() bool {
 		time.Sleep(100 * time.Millisecond)
-		return strings.Contains(replica.Get("sys/health", "").Text("why"), "the other members refuse this node's certificate")
+		return strings.Contains(replica.Get("sys/health", "").Text("why"), "the other nodes reject this node's certificate")
 	})
 	replica.Stop()
 }

@@ -90,7 +90,7 @@ func TestClusterFormsAndHealsItself(t *testing.T) {
 	n3.Start()
 	refusesInit(n1, object{}, "only a caller on the node itself", "X-Forwarded-For", "192.0.2.1")
 	refusesInit(n1, object{"join_nodes": "n2,n3"}, "its node_id is n1")
-	refusesInit(n1, object{"join_nodes": []string{"n1", "n 2"}}, "join_nodes must list the node_id of each node")
+	refusesInit(n1, object{"join_nodes": []string{"n1", "n 2"}}, "join_nodes must list one or more node IDs")
 
 	// A second init arrives while the first has asked its peers, and has written nothing yet.
 	second := make(chan apitest.Reply, 1)
@@ -123,7 +123,7 @@ func TestClusterFormsAndHealsItself(t *testing.T) {
 
 	twin := c.Add("n2")
 	twin.Start()
-	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(twin, n3, token), 400, "bad_request"), "is replaced only when it has not answered the leader for 4s")
+	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(twin, n3, token), 400, "bad_request"), "only after it has been unreachable for 4s")
 	twin.Stop()
 	c.Nodes = c.Nodes[:3]
 
@@ -155,7 +155,7 @@ func TestClusterFormsAndHealsItself(t *testing.T) {
 	n1.Must("sys/storage/raft/remove-peer", fixture.ServerID("n3"))
 	n3.Wipe(false)
 	n3.Start()
-	awaitWaiting(c, n3, "an operator has removed the node")
+	awaitWaiting(c, n3, "an operator has since removed the node")
 	if got := listedBy(n1, id); got != "n1 n2" {
 		t.Errorf("after the removal, the token lists %q", got)
 	}
@@ -216,14 +216,14 @@ func TestStandingJoinTokenThroughOperations(t *testing.T) {
 	awaitBack(c, c.Nodes[1:]...)
 
 	for why, body := range map[string]object{
-		"node_ids must list":    {},
-		"at most 7 voters":      {"node_ids": "a,b,c,d,e,f,g,h"},
-		"a minute to ten years": {"node_ids": "a", "ttl": "1s"},
+		"node_ids must list":               {},
+		"at most 7 voters":                 {"node_ids": "a,b,c,d,e,f,g,h"},
+		"between one minute and ten years": {"node_ids": "a", "ttl": "1s"},
 	} {
 		apitest.WantText(t, apitest.WantError(t, n1.Post(standingTokenPath, n1.Root(), body), 400, "bad_request"), why)
 	}
 	apitest.WantError(t, n1.Post(standingTokenPath, n1.Allow("invites", joinTokensPath+"*", "update", "sudo"), object{"node_ids": "a"}), 403, "permission_denied")
-	apitest.WantText(t, apitest.WantError(t, n1.Do("DELETE", joinTokensPath+"/n2", n1.Root(), nil), 404, "not_found"), "has the id "+id)
+	apitest.WantText(t, apitest.WantError(t, n1.Do("DELETE", joinTokensPath+"/n2", n1.Root(), nil), 404, "not_found"), "join token is "+id)
 
 	backup := fixture.SaveBackup(t, n1)
 	_, later := standingToken(c, "n9")
@@ -270,7 +270,7 @@ func TestStandingJoinTokenThroughOperations(t *testing.T) {
 	n1.Start()
 	c.Unseal(n1)
 	for _, n := range lost {
-		awaitWaiting(c, n, "an operator has removed the node")
+		awaitWaiting(c, n, "an operator has since removed the node")
 	}
 }
 
@@ -281,7 +281,7 @@ func TestStandingJoinTokenNeedsItsLevel(t *testing.T) {
 	c := apitest.NewCluster(t, 1, older)
 	n, empty := c.Nodes[0], c.Add("n2", older)
 	r := n.DoRetrying("POST", standingTokenPath, n.Root(), object{"node_ids": "n1,n2"})
-	apitest.WantText(t, apitest.WantError(t, r, 400, "cluster_level"), "feature level 9 of the cluster, which is at 8")
+	apitest.WantText(t, apitest.WantError(t, r, 400, "cluster_level"), "feature level 9, but the cluster is at level 8")
 	empty.Start()
 	apitest.WantError(t, empty.Do(http.MethodPut, "sys/init", "", object{"join_nodes": "n2"}), 400, "cluster_level")
 }

@@ -14,7 +14,7 @@ import (
 
 func olderRelease() apitest.Option { return apitest.Limit(testhook.FeatureLevel, fixture.OlderLevel) }
 
-const tooOld = "this build is too old for the cluster"
+const tooOld = "is too old for the cluster"
 
 // A cluster is upgraded node by node under load. A new feature is unavailable until the last node
 // is upgraded. After that, nodes can no longer run the old build.
@@ -44,7 +44,7 @@ func TestRollingUpgrade(t *testing.T) {
 		old := c.Nodes[i+1]
 		for _, upgraded := range c.Nodes[:i+1] {
 			r := apitest.WantError(t, limit(upgraded, true), 400, "cluster_level")
-			apitest.WantText(t, r, fmt.Sprintf("feature level %d of the cluster, which is at %d", fixture.ItemsLevel, fixture.OlderLevel))
+			apitest.WantText(t, r, fmt.Sprintf("feature level %d, but the cluster is at level %d", fixture.ItemsLevel, fixture.OlderLevel))
 			apitest.WantText(t, r, "node "+old.ID()+" (version ")
 		}
 		apitest.WantStatus(t, limit(old, false), 204) // a node with the old build can still set a rate limit
@@ -83,7 +83,7 @@ func TestRollingUpgrade(t *testing.T) {
 	stranger.Start()
 	token := c.JoinToken("n4", true)
 	leader := c.Leader()
-	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(stranger, leader, token), 400, "cluster_level"), fmt.Sprint("node n4 knows levels up to ", fixture.OlderLevel))
+	apitest.WantText(t, apitest.WantError(t, fixture.RequestJoin(stranger, leader, token), 400, "cluster_level"), fmt.Sprint("node n4 supports only levels up to ", fixture.OlderLevel))
 	stranger.Stop()
 	stranger.RunWith(next)
 	stranger.Start()

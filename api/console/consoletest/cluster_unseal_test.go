@@ -89,7 +89,7 @@ func TestConsoleOfAnEmptyNode(t *testing.T) {
 	n.Configure(fmt.Sprintf("raft {\n  retry_join {\n    leader_api_addr = %q\n    join_token_file = %q\n  }\n}", c.Nodes[0].URL(), filepath.Join(t.TempDir(), "absent")))
 	n.Restart()
 	p.Reload()
-	p.Await("It is configured to join a cluster", "waits to join")
+	p.Await("It is configured to join a cluster", "can't join the cluster yet")
 	p.lacks("operator init")
 }
 

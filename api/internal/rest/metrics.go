@@ -39,17 +39,17 @@ type metrics struct {
 func newMetrics(cfg Config) *metrics {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "signet_requests_total", Help: "Requests by operation and outcome code; code is empty for a success.",
+			Name: "signet_requests_total", Help: "API requests, by operation and error code. The code is empty for a successful request.",
 		}, []string{"operation", "code"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "signet_request_duration_seconds", Help: "Time from a routed request to its response.",
+			Name: "signet_request_duration_seconds", Help: "Time taken to handle an API request.",
 			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .5, 2.5, 10},
 		}, []string{"operation"}),
 	}
 	public, private := cfg.Service.Collectors()
 	if expiry := cfg.CertificateExpiry; expiry != nil { // this metric can be public, because every TLS handshake reveals the expiry
 		public = append(public, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "signet_tls_certificate_expiry_timestamp_seconds", Help: "Earliest expiry in the certificate chain that the API serves.",
+			Name: "signet_tls_certificate_expiry_timestamp_seconds", Help: "When the first certificate in the API's TLS certificate chain expires.",
 		}, func() float64 { return float64(expiry().Unix()) }))
 	}
 	sealed, open := prometheus.NewRegistry(), prometheus.NewRegistry()
@@ -60,7 +60,7 @@ func newMetrics(cfg Config) *metrics {
 	open.MustRegister(m.requests, m.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if refused := cfg.RefusedConnections; refused != nil {
 		open.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "signet_connections_refused_total", Help: "Connections closed at once because their source had too many open.",
+			Name: "signet_connections_refused_total", Help: "Connections that were rejected because the client's address had too many open connections.",
 		}, func() float64 { return float64(refused()) }))
 	}
 	legacy := prometheus.NewRegistry()

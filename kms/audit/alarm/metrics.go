@@ -14,19 +14,26 @@ func (s *Service) Collector() prometheus.Collector {
 		return prometheus.NewDesc(name, help, labels, nil)
 	}
 	return &collector{
-		s:         s,
-		active:    desc("signet_alarm_active", "Subjects for which this node has raised the alarm and not cleared it.", "alarm"),
-		raised:    desc("signet_alarm_raised_total", "Times this node raised the alarm.", "alarm"),
-		events:    desc("signet_alarm_events_total", "Events on this node that count toward the alarm, including refusals without a record of their own.", "alarm"),
-		threshold: desc("signet_alarm_threshold_events", "Events in five minutes, over all nodes, that raise an alarm with a fixed threshold.", "alarm"),
-		networks:  desc("signet_alarm_known_networks", "Known pairs of application and network."),
-		dropped:   desc("signet_alarm_dropped_networks_total", "Times a network was not remembered because a limit was reached."),
-		silent:    desc("signet_alarm_silent_peers", "Members whose events this node cannot count: down, sealed or of an older release."),
+		s: s,
+		active: desc("signet_alarm_active",
+			"Number of subjects, such as applications or keys, for which the alarm is active on this node.", "alarm"),
+		raised: desc("signet_alarm_raised_total", "Times this node raised the alarm.", "alarm"),
+		events: desc("signet_alarm_events_total", "Events on this node that count toward the alarm, including denied requests that have no audit record of their own.",
+			"alarm"),
+		threshold: desc("signet_alarm_threshold_events", "Number of events across the cluster within five minutes that raises the alarm, if its threshold is fixed.",
+			"alarm"),
+		networks: desc("signet_alarm_known_networks", "Combinations of application and client network that this node has seen, which it uses to detect new networks."),
+		dropped: desc("signet_alarm_dropped_networks_total",
+			"Times that an application's client network wasn't recorded because the list of known networks was full."),
+		silent: desc("signet_alarm_silent_peers", "Nodes whose events are missing from this node's alarms because they are down, are sealed, or run an older release."),
 
-		findings:     desc("signet_audit_open_findings", "Findings against the audit log of any node that nobody has acknowledged, by their alarm.", "alarm", "node_id"),
-		stalled:      desc("signet_audit_checkpoint_stalled_seconds", "How long records have waited in vain for a checkpoint; 0 while checkpoints succeed."),
-		uncovered:    desc("signet_audit_checkpoint_lag_records", "Audit records that no checkpoint covers yet, including those still to be adopted."),
-		checkpointed: desc("signet_audit_checkpoint_timestamp_seconds", "When the cluster accepted the latest checkpoint. It ages on an idle node."),
+		findings: desc("signet_audit_open_findings",
+			"Audit log integrity failures that haven't been acknowledged, by alarm and node.", "alarm", "node_id"),
+		stalled: desc("signet_audit_checkpoint_stalled_seconds",
+			"How long this node has been failing to create an audit checkpoint, or 0 if checkpoints succeed."),
+		uncovered: desc("signet_audit_checkpoint_lag_records", "Audit records that no checkpoint covers yet, including older records that are still being added to the hash tree."),
+		checkpointed: desc("signet_audit_checkpoint_timestamp_seconds",
+			"When the cluster accepted this node's latest audit checkpoint. An idle node creates no new checkpoints."),
 	}
 }
 

@@ -115,13 +115,16 @@ func (s *Service) Collectors() (all []prometheus.Collector) {
 			})
 		}
 		all = append(all,
-			gauge("signet_audit_witness_waiting_seconds", "How long checkpoints of the audit log have waited for the witness's cosignature; 0 if none do.", func(w wire.AuditWitness) float64 {
-				if w.Waiting.IsZero() {
-					return 0
-				}
-				return clock.Now().Sub(w.Waiting).Seconds()
-			}),
-			gauge("signet_audit_witness_cosigned_records", "Size of the last checkpoint of the audit log that the witness cosigned.", func(w wire.AuditWitness) float64 { return float64(w.Size) }),
+			gauge("signet_audit_witness_waiting_seconds",
+				"How long audit checkpoints have been waiting for the witness's cosignature, or 0 if none is waiting.", func(w wire.AuditWitness) float64 {
+					if w.Waiting.IsZero() {
+						return 0
+					}
+					return clock.Now().Sub(w.Waiting).Seconds()
+				}),
+			gauge("signet_audit_witness_cosigned_records",
+				"Number of audit records in the last checkpoint that the witness cosigned.",
+				func(w wire.AuditWitness) float64 { return float64(w.Size) }),
 		)
 	}
 	return all

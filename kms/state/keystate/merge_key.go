@@ -242,7 +242,7 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 		m.touch(k)
 	}
 	stays := LifecycleRank(own.State) > LifecycleRank(o.State) || own.State == Suspended && o.State != Suspended
-	m.report.Versions.AddShared(m.versionName(&v), changed, stays)
+	m.report.Versions.AddShared(m.versionName(&v), changed, stays && own.State != Retired) // a retired one is usable
 }
 
 // LifecycleRank orders version states. Active and Suspended rank equally, because suspension is
