@@ -18,7 +18,7 @@ const rpcTimeout = 10 * time.Second
 // Membership errors.
 var (
 	ErrNoMember = errors.New("no such node in the cluster")
-	ErrNoPort   = errors.New("this node has no cluster port: set cluster_addr and start it again")
+	ErrNoPort   = errors.New("this node has no cluster port: set cluster_addr in its configuration, and restart it")
 )
 
 // Joined reports whether the stored member list includes this node, as it does after Join.
@@ -56,7 +56,8 @@ func (s *Store) SetMemberList(r *MemberList) error {
 	s.settingMembers.Lock()
 	defer s.settingMembers.Unlock()
 
-	if old, _ := s.port.credentials(); old != nil {
+	old, _ := s.port.credentials()
+	if old != nil {
 		if r.Epoch < old.Epoch || r.Epoch == old.Epoch && r.Version < old.Version {
 			return nil
 		}
@@ -68,6 +69,7 @@ func (s *Store) SetMemberList(r *MemberList) error {
 		return fmt.Errorf("writing the member list: %w", err)
 	}
 	s.port.setMemberList(r)
+	logMemberChanges(s.log, s.identity.NodeID, old, r)
 	return nil
 }
 

@@ -30,7 +30,7 @@ sys/storage/raft/restored/enable.`,
 	all := cmd.Flags().Bool("all", false, "enable all keys that the restore disabled")
 	return c.Action(cmd, func(ctx context.Context, names []string) error {
 		if *all && len(names) > 0 {
-			return cli.Usage(cmd, "either names or --all")
+			return cli.Usage(cmd, "specify either key names or --all, but not both")
 		}
 		cl, err := c.Connect()
 		if err != nil {
@@ -45,7 +45,7 @@ sys/storage/raft/restored/enable.`,
 				return err
 			}
 			if !*all {
-				return c.Print(wire.RestoredKeys{Keys: keys}, restoredTable("waits", keys))
+				return listDisabledKeys(c, keys)
 			}
 		}
 		done := []wire.RestoredKey{}
@@ -53,7 +53,8 @@ sys/storage/raft/restored/enable.`,
 		for i, k := range keys {
 			progress(fmt.Sprintf("enabled %d of %d keys", i, len(keys)), 0, 0)
 			if k.Versions, err = cl.Raft().EnableRestored(ctx, k.Mount, k.Name); err != nil {
-				c.Note(fmt.Sprintf("%d of %d keys are enabled; %s is not", len(done), len(keys), cli.Printable(k.Name)))
+				c.Note(fmt.Sprintf("enabled %d of %d keys, and then failed to enable %s",
+					len(done), len(keys), cli.Printable(k.Name)))
 				return err
 			}
 			done = append(done, k)
@@ -62,9 +63,22 @@ sys/storage/raft/restored/enable.`,
 	})
 }
 
+// listDisabledKeys prints the keys that a restore disabled, and tells a person that listing them enabled nothing.
+func listDisabledKeys(c *cli.Env, keys []wire.RestoredKey) error {
+	if err := c.Print(wire.RestoredKeys{Keys: keys}, restoredTable("waits", keys)); err != nil {
+		return err
+	}
+	if len(keys) > 0 && c.ToTerminal() {
+		example := keys[0].Name + " --mount " + keys[0].Mount
+		c.Note("nothing was enabled; pass --all, or name a key, as in: signet operator snapshot enable " +
+			cli.Printable(example))
+	}
+	return nil
+}
+
 func restoredTable(label string, keys []wire.RestoredKey) func(io.Writer) error {
 	if len(keys) == 0 {
-		return cli.Line("no key waits to be enabled")
+		return resultLine("no key waits to be enabled", "no keys are still disabled by a restore")
 	}
 	var rows []cli.Row
 	for _, k := range keys {

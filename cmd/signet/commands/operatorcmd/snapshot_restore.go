@@ -47,7 +47,10 @@ revokes all tokens and secret IDs, and rejects the old cluster's nodes.
 --tombstones reapplies the destructions and revocations that happened after the
 backup. Without it, you must pass --accept-resurrection. Keys and versions that
 are newer than the backup are lost, unless you later restore a newer backup into
-the new cluster with --force.`,
+the new cluster with --force.
+
+To rehearse a recovery, use --config with --dry-run. The "opened" row says
+whether the backup was decrypted. Add --require-open to exit with 4 if it wasn't.`,
 		Example: "  signet operator snapshot restore b.snapshot --dry-run\n  signet operator snapshot restore b.snapshot --yes\n  signet operator snapshot restore b.snapshot --config /etc/signet/signet.hcl --tombstones newest.tombstones",
 	}
 	dry := cmd.Flags().Bool("dry-run", false, "show the changes without applying them")
@@ -57,15 +60,19 @@ the new cluster with --force.`,
 	empty.register(cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		switch empty.DryRun = *dry; {
+		case empty.RequireOpen && (empty.Config == "" || !*dry):
+			return cli.Usage(cmd, "--require-open needs --config and --dry-run; "+
+				"every other restore already fails if it can't open the backup")
 		case empty.Config != "" && (*force || *yes):
-			return cli.Usage(cmd, "--force and --yes are for a running cluster, not for --config")
+			return cli.Usage(cmd,
+				"--force and --yes can't be used with --config, because they apply only to a running cluster")
 		case empty.Config != "":
 			return restore(ctx, c, cmd, empty, args[0])
 		case empty.Tombstones != "" || empty.Accept:
 			return cli.Usage(cmd, "--tombstones and --accept-resurrection require --config, for an empty data directory")
 		}
 		if *dry && *yes {
-			return cli.Usage(cmd, "either --dry-run or --yes")
+			return cli.Usage(cmd, "specify either --dry-run or --yes, but not both")
 		}
 		f, err := openBackup(c, args[0])
 		if err != nil {
@@ -93,7 +100,8 @@ func confirmRestore(ctx context.Context, c *cli.Env, path string) error {
 	if !c.Interactive() {
 		return cli.UsageError("a restore changes the whole cluster, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
 	}
-	return c.Confirm(ctx, "this restores the whole cluster from "+cli.Printable(path)+" and revokes tokens and secret ids made since", filepath.Base(path))
+	return c.Confirm(ctx, "this reverts the whole cluster's policies, roles, and settings to the backup "+cli.Printable(path)+", and permanently revokes the "+
+		"tokens and secret IDs that were created after it", filepath.Base(path))
 }
 
 // sendRestore uploads the backup while reporting progress.
@@ -157,7 +165,8 @@ func reportRestoreProgress(ctx context.Context, c *cli.Env, cl *client.Client, b
 			text = "upload complete; the server is reading the backup"
 			if staged {
 				if status, err := cl.Raft().SnapshotStatus(ctx); err == nil && status.Restoring != nil {
-					text = fmt.Sprintf("prepared %d of %d pieces", status.Restoring.Pieces, status.Restoring.Of)
+					text = fmt.Sprintf("replicated %d of %d parts of the backup to the cluster",
+						status.Restoring.Pieces, status.Restoring.Of)
 				}
 			}
 		}
@@ -243,10 +252,11 @@ type RestoreFunc func(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *Re
 
 // RestoreFlags holds the flags for a restore into the empty data directory of a stopped node.
 type RestoreFlags struct {
-	Config     string
-	Tombstones string
-	Accept     bool
-	DryRun     bool
+	Config      string
+	Tombstones  string
+	Accept      bool
+	DryRun      bool
+	RequireOpen bool
 }
 
 func (f *RestoreFlags) register(cmd *cobra.Command) {
@@ -254,6 +264,8 @@ func (f *RestoreFlags) register(cmd *cobra.Command) {
 		"create a new cluster on the node with this configuration `file`, whose data directory must be empty")
 	cmd.Flags().StringVar(&f.Tombstones, "tombstones", "",
 		"with --config: reapply the destructions and revocations in this `file`, from signet operator snapshot tombstones")
+	cmd.Flags().BoolVar(&f.RequireOpen, "require-open", false,
+		"with --config and --dry-run: exit with 4 unless the shares or the configured seals decrypt the backup")
 	cmd.Flags().BoolVar(&f.Accept, "accept-resurrection", false,
 		"with --config: restore without tombstones, which undoes the destructions, revocations, and blocks since the backup")
 }

@@ -44,9 +44,11 @@ before you start any of them.`,
 	}
 	file := cmd.Flags().String("config", "", "configuration `file` of the node")
 	preview := cmd.Flags().Bool("preview", false, "show this node's state without changing anything")
+	confirmer := cli.NewConfirmer(c, cmd)
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if *file == "" {
-			return cli.Usage(cmd, "--config is missing: the file that the node runs with")
+			return cli.Usage(cmd,
+				"--config is missing: specify the node's configuration file, such as /etc/signet/signet.hcl")
 		}
 		cfg, err := config.Load(*file)
 		if err != nil {
@@ -61,11 +63,11 @@ before you start any of them.`,
 		r, err := members.OpenRecovery(cfg.Service(hclog.NewNullLogger(), buildinfo.Version))
 		switch {
 		case errors.Is(err, raftstore.ErrLocked):
-			return cli.WithHints(err, "the node still runs: stop it first")
+			return cli.WithHints(err, "the node is still running: stop it first")
 		case err != nil:
 			return err
 		}
-		return errors.Join(recoverCluster(c, r, *preview), r.Close())
+		return errors.Join(recoverCluster(ctx, c, confirmer, r, *preview), r.Close())
 	})
 }
 
@@ -87,12 +89,14 @@ type recoveredServer struct {
 	Voter   bool   `json:"voter"`
 }
 
-func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
+func recoverCluster(ctx context.Context, c *cli.Env, q *cli.Confirmer, r *members.Recovery, preview bool) error {
 	found := r.Survivor()
 	out := describeSurvivor(found, found.Servers, found.MemberList)
 	if preview {
 		return c.Print(out, recoveredTable(out))
 	}
+
+	c.Note("before the recovery:")
 	if err := recoveredTable(out)(c.Stderr); err != nil {
 		return err
 	}
@@ -104,17 +108,26 @@ func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
 	if err != nil {
 		return cli.WithHints(err, "nothing was changed")
 	}
+	err = q.Ask(ctx, "yes", func() string {
+		return "this permanently removes " + strings.Join(dead, ", ") + " from the cluster"
+	})
+	if err != nil {
+		return err
+	}
+
 	memberList, err := r.RemoveDead(dead)
 	if err != nil {
 		return cli.WithHints(err, "run the same command again: it resumes where it stopped")
 	}
 	out = describeSurvivor(found, servers, memberList)
 	out.GivenUp, out.Changed = dead, true
+	c.Note("after the recovery:")
 	if err := c.Print(out, recoveredTable(out)); err != nil {
 		return err
 	}
-	c.Note("now start this node and unseal it")
-	c.Note("wipe the data of " + strings.Join(dead, ", ") + " once you know that nothing in it is missing here: started with it, they would be a second cluster, and this one refuses them")
+	c.Note("run the same command on any other surviving nodes, and then start and unseal all survivors")
+	c.Note("don't start the lost nodes (" + strings.Join(dead, ", ") + ") with their old data, because they could form a second " +
+		"cluster; wipe that data once you are sure that you don't need it")
 	return nil
 }
 
@@ -124,7 +137,9 @@ func readNodeIDs(c *cli.Env) ([]string, error) {
 	in := bufio.NewReader(io.LimitReader(c.Stdin, 64<<10))
 	var text string
 	if c.Interactive() {
-		c.Note("enter the ids of the permanently lost nodes, separated by spaces")
+		c.Note("warning: a recovery can't be undone, and loses any write that only the lost nodes received, " +
+			"including revocations")
+		c.Note("enter the IDs of the permanently lost nodes, separated by spaces")
 		line, err := in.ReadString('\n')
 		if err != nil && err != io.EOF {
 			return nil, err
@@ -170,7 +185,7 @@ func recoveredTable(r recoveryReport) func(io.Writer) error {
 		rows = append(rows, cli.Row{"member", s.NodeID + ", " + part + ", at " + s.Address})
 	}
 	for _, id := range r.GivenUp {
-		rows = append(rows, cli.Row{"given up", id})
+		rows = append(rows, cli.Row{cli.Variant{Piped: "given up", Terminal: "removed"}, id})
 	}
 	return cli.Columns(rows...)
 }
