@@ -181,7 +181,7 @@ func (c *Env) execute(ctx context.Context, root *cobra.Command, args []string) e
 		}
 		err = flagError(cmd, err.Error())
 		if wrong := (*usageError)(nil); cmd.HasSubCommands() && errors.As(err, &wrong) && strings.HasPrefix(wrong.hint, "see: ") {
-			wrong.hint = "flags follow the whole name of their command; " + wrong.hint
+			wrong.hint = "put flags after the full command name; " + wrong.hint
 		}
 		return err
 	})

@@ -98,5 +98,6 @@ func flagError(cmd *cobra.Command, text string) error {
 	if !lacksArgument || !strings.HasPrefix(text, "unknown ") {
 		return Usage(cmd, text)
 	}
-	return UsageError(text, "see: "+cmd.CommandPath()+" --help; if it is an argument, write the flags first, then --, then the arguments")
+	return UsageError(text, "see: "+cmd.CommandPath()+" --help; to pass an argument that starts with a dash, "+
+		"put it last, after --")
 }

@@ -28,7 +28,7 @@ func ReadDocument[Request, Response any](c *Env, name, hint string, read func() 
 		return req, UsageError(InputName(name)+", "+mistake, hint)
 	}
 	if kind := jsontext.Value(content).Kind(); kind != '{' && kind != 'n' {
-		return req, UsageError(InputName(name)+" does not hold one JSON object", hint)
+		return req, UsageError(InputName(name)+" must contain exactly one JSON object", hint)
 	}
 	body, readOnly, err := readback.Split[Request, Response](content)
 	if err == nil && ignored != nil {
@@ -42,7 +42,7 @@ func ReadDocument[Request, Response any](c *Env, name, hint string, read func() 
 		if errors.Is(err, json.ErrUnknownName) {
 			problem = "is not known"
 		}
-		return req, UsageError(InputName(name)+": the member "+Printable(string(at.JSONPointer))+" "+problem, hint)
+		return req, UsageError(InputName(name)+": the field "+Printable(string(at.JSONPointer))+" "+problem, hint)
 	}
 	if err != nil || readOnly == nil {
 		return req, err

@@ -68,11 +68,11 @@ var ErrUnsupportedOS = WithHints(errors.New("a node runs only on Linux and macOS
 
 // ErrVerdict causes exit code 4. A command returns it after printing a negative result, such as an
 // invalid signature.
-var ErrVerdict = errors.New("the verdict is negative")
+var ErrVerdict = errors.New("the check failed")
 
 // ErrIncomplete causes exit code 5. A command returns it after printing a partial answer and naming
 // the missing parts.
-var ErrIncomplete = errors.New("the answer is incomplete")
+var ErrIncomplete = errors.New("the result is incomplete")
 
 // ErrLeaked causes exit code 6. A command returns it after printing that a key was used outside Signet.
 var ErrLeaked = errors.New("a key has leaked")
@@ -158,7 +158,7 @@ func Describe(err error) string {
 
 func unknownOutcome(err error) string {
 	if errors.Is(err, client.ErrOutcomeUnknown) {
-		return "; it may or may not have been done"
+		return "; the request may or may not have taken effect"
 	}
 	return ""
 }

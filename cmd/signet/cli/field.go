@@ -28,9 +28,10 @@ func (c *Env) printField(v jsontext.Value) error {
 			name, rest, _ = strings.Cut(path, ".")
 		}
 		if members[name] == nil {
-			hint := "the command has run; see its result with -o json"
+			hint := "the command itself succeeded; use -o json to see all fields"
 			if v.Kind() == '{' {
-				hint = "the command has run; its fields there are " + strings.Join(slices.Sorted(maps.Keys(members)), ", ")
+				hint = "the command itself succeeded; the available fields are " +
+					strings.Join(slices.Sorted(maps.Keys(members)), ", ")
 			}
 			return WithHints(fmt.Errorf("%w %s", errNoField, c.field), hint)
 		}

@@ -52,7 +52,7 @@ func (f ChoiceFlag) String() string {
 
 func (f ChoiceFlag) Set(text string) error {
 	if !slices.Contains(f.Choices, text) {
-		return fmt.Errorf("want one of %s", strings.Join(f.Choices, ", "))
+		return fmt.Errorf("must be one of %s", strings.Join(f.Choices, ", "))
 	}
 	*f.To = text
 	return nil
@@ -125,14 +125,14 @@ func (f NonEmptyFlag) String() string {
 
 func (f NonEmptyFlag) Set(text string) error {
 	if *f.To = text; text == "" {
-		return errors.New("it is empty")
+		return errors.New("the value is empty")
 	}
 	return nil
 }
 
 func (f NonEmptyFlag) Type() string { return "string" }
 
-var errWantTime = errors.New("want a time such as 2026-11-22T07:00:00Z, or seconds since 1970")
+var errWantTime = errors.New("must be a time such as 2026-11-22T07:00:00Z, or a Unix timestamp")
 
 // TimeFlag accepts an RFC 3339 time or Unix seconds, and stores Unix seconds.
 type TimeFlag struct{ To *wire.Int }

@@ -111,7 +111,8 @@ var secondPair = regexp.MustCompile(`^[^=]*[^:=]=.*,\s*[\w.-]+:?=`)
 // the command judges. Warnings echo no value, which may be a secret.
 func (c *Env) arrayItems(f *pflag.Flag, text string) []string {
 	warn := func(more string) {
-		c.Note("warning: --" + f.Name + " was given one value with a comma in it; for several, repeat --" + f.Name + more)
+		c.Note("warning: --" + f.Name + " was given one value with a comma in it; to pass several values, " +
+			"repeat --" + f.Name + more)
 	}
 	if _, whole := f.Annotations[wholeAnnotation]; whole {
 		if secondPair.MatchString(text) {
@@ -120,7 +121,7 @@ func (c *Env) arrayItems(f *pflag.Flag, text string) []string {
 		return []string{text}
 	}
 	if wire.MayBeOneValue(text) {
-		warn(`; for one, write it as '"a,b"'`)
+		warn(`; to keep the comma without this warning, write '"a,b"'`)
 		return []string{strings.TrimSpace(text)}
 	}
 	if items := wire.ParseList(text); len(items) > 0 {
@@ -155,7 +156,7 @@ func (c *Env) checkBoolWords(cmd *cobra.Command, words []string) error {
 	if cmd.ValidateArgs(args) != nil {
 		return UsageError(name+" takes its value after =", hint)
 	}
-	c.Note("warning: " + name + " is true, and the word after it is an argument; for a value, " + hint)
+	c.Note("warning: " + name + " is set to true, and the next word is treated as an argument; to set its value, " + hint)
 	return nil
 }
 

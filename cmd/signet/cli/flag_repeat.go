@@ -79,7 +79,7 @@ func (c *Env) checkRepeats(cmd *cobra.Command, words []string) error {
 		if _, single := f.Annotations[singleAnnotation]; single {
 			return UsageError("--"+f.Name+" takes one value, but was given several", "run the command once for each value")
 		}
-		c.Note("warning: --" + f.Name + " takes one value, so only the last one counts; give it once")
+		c.Note("warning: --" + f.Name + " takes one value, so only the last one is used")
 	}
 	return nil
 }

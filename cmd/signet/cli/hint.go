@@ -27,11 +27,11 @@ func DescribeResponse(err *client.Error) string {
 			return "permission denied: " + mistake
 		}
 		if ceremonyCommand(err.Path) == "" { // for a ceremony, the server explains how to do without a token
-			return "permission denied: the token is not valid (any more)"
+			return "permission denied: the token is invalid, expired, or revoked"
 		}
 	case wire.DeletionNotAllowed:
 		if k := parseKeyPath(err.Path); k.Name != "" { // replace Vault's wording, which calls the key a "policy"
-			return "the settings of the key " + k.Name + " do not allow its deletion"
+			return "can't delete the key " + k.Name + " because its settings don't allow deletion"
 		}
 	}
 	message := strings.Join(err.Errors, "; ")
@@ -49,7 +49,7 @@ func DescribeResponse(err *client.Error) string {
 	case isTooLong(err):
 		message = tooLong
 	case isPlainToTLS(err):
-		message = "the server answers https, not http"
+		message = "the server uses HTTPS, but the request used HTTP"
 	default:
 		message = fmt.Sprintf("the response, with status %d, is not from a Signet server: %s", err.Status, message)
 	}
@@ -78,7 +78,7 @@ func describeNetwork(err *client.NetworkError) string {
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timed out waiting for " + err.Address
 	case isPlainHTTP(err):
-		return err.Address + " answers http, not https"
+		return err.Address + " uses HTTP, but the request used HTTPS"
 	case strings.Contains(err.Err.Error(), "ErrCode=COMPRESSION_ERROR"), strings.Contains(err.Err.Error(), "header list larger"):
 		return tooLong // as HTTP/2 says it; net/http exports neither error
 	case errors.Is(err, client.ErrBadAnswer):
@@ -119,11 +119,14 @@ func Hints(err error) []string {
 	case errors.Is(err, client.ErrBadAddress), errors.Is(err, client.ErrPlaintext):
 		return hintsForBadAddress()
 	case errors.Is(err, client.ErrBadTLS):
-		return append(optionalHint(unreadVariable("CLIENT_CERT")), "look at SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY")
+		return append(optionalHint(unreadVariable("CLIENT_CERT")),
+			"check the files in SIGNET_CACERT, SIGNET_CLIENT_CERT, and SIGNET_CLIENT_KEY")
 	case errors.Is(err, client.ErrNoJWT):
-		return []string{"the JWT comes from SIGNET_JWT_FILE or SIGNET_JWT, or from --jwt-file of signet login; for kubernetes, the default is the Pod's token"}
+		return []string{"set SIGNET_JWT_FILE or SIGNET_JWT, or pass --jwt-file to signet login; " +
+			"the kubernetes method uses the Pod's token by default"}
 	case errors.Is(err, client.ErrTokenFile):
-		return []string{"chmod 600 it if it is yours, or store a new token with: signet login"}
+		return []string{"if the token file is yours, run chmod 600 on it; otherwise, store a new token with: " +
+			"signet login"}
 	}
 	return hintsForFile(err)
 }
@@ -152,7 +155,8 @@ func hintsForNetwork(err *client.NetworkError) []string {
 			"set SIGNET_ADDR to use another address, or start a development server with: signet server --dev",
 		}
 	case isPlainHTTP(err):
-		return []string{"a development server speaks http: set SIGNET_ADDR=" + strings.Replace(err.Address, "https://", "http://", 1)}
+		return []string{"a development server uses HTTP: set SIGNET_ADDR=" +
+			strings.Replace(err.Address, "https://", "http://", 1)}
 	case errors.As(err, &lookup), errors.Is(err, client.ErrBadAnswer) && !errors.Is(err, client.ErrOutcomeUnknown) && strings.Contains(err.Error(), "redirect"):
 		return []string{"SIGNET_ADDR is " + AddressInUse()}
 	case errors.Is(err, client.ErrOutcomeUnknown):
@@ -186,7 +190,7 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.Sealed:
 		return []string{"unseal it, one share at a time, with: signet operator unseal", "check the progress with: signet status"}
 	case wire.InvalidToken:
-		return append(optionalHint(unreadVariable("TOKEN")), "log in with another one: signet login"+envTokenNote())
+		return append(optionalHint(unreadVariable("TOKEN")), "log in again with: signet login"+envTokenNote())
 	case wire.PermissionDenied:
 		if err.Path == "sys/policies/check" {
 			return []string{
@@ -196,7 +200,7 @@ func hintsForResponse(err *client.Error) []string {
 		}
 		needs := fmt.Sprintf("this needs the capability %s on the path %q", capability(err), err.Path)
 		if issuer, profile := parseIssuerPath(err.Path); err.Method == http.MethodDelete && (parseKeyPath(err.Path).verb == "keys" || issuer != "" && profile == "") {
-			needs += ", and sudo for less than seven days of grace"
+			needs += ", and sudo for a grace period of less than seven days"
 		}
 		if parseKeyPath(err.Path).rest == "state" || strings.HasPrefix(err.Path, "jwt/issuers/") && strings.HasSuffix(err.Path, "/state") {
 			needs += ", and sudo to destroy a version"
@@ -209,31 +213,33 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.AlreadyInitialized:
 		return []string{
 			"if it is sealed, unseal it with: signet operator unseal",
-			"the shares and the root token were shown once, when it was initialized",
-			"if only the root token is lost: signet operator generate-root",
-			"only if nobody received them and it was never used: stop it, empty its data directory, start it, and initialize it again",
+			"the unseal key shares and the root token were shown only once, when the server was initialized",
+			"if you have the shares but lost the root token, run: signet operator generate-root",
+			"start over only if nobody has the shares and the server was never used: stop it, " +
+				"empty its data directory, start it, and initialize it again",
 		}
 	case wire.TokenNotFound:
 		if FieldOf(err) != "" { // the server has named the mistake
 			return nil
 		}
-		return []string{"it has expired, was revoked, or was mistyped"}
+		return []string{"the token has expired, was revoked, or was mistyped"}
 	case wire.UnsupportedPath:
 		if k := parseKeyPath(err.Path); k.flag() != "" {
-			return []string{"--mount is " + k.Mount + "; without it the mount is transit", "see the mounts with: signet mount list"}
+			return []string{"--mount is " + k.Mount + "; omit the flag to use the default mount, transit", "see the mounts with: signet mount list"}
 		}
 		atMethod := strings.HasPrefix(err.Path, "auth/") && !strings.HasPrefix(err.Path, "auth/token/")
 		if atMethod || strings.HasPrefix(err.Path, "sys/mounts/") || strings.HasPrefix(err.Path, "sys/auth/") {
 			return []string{"see the mounts with: signet mount list"}
 		}
-		hints := []string{"is the server older than this program? compare signet version with signet status"}
+		hints := []string{"the server may be older than this CLI; " +
+			"compare the output of signet version and signet status"}
 		if parseKeyPath(err.Path).verb != "" { // the default mount may have been moved or disabled
 			return append([]string{"see the mounts with: signet mount list"}, hints...)
 		}
 		return hints
 	case wire.VersionTooNew, wire.VersionTooOld:
 		if k := parseKeyPath(err.Path); k.Name != "" {
-			return []string{"see the versions and their bounds with: signet key read " + k.Args()}
+			return []string{"see which versions are allowed with: signet key read " + k.Args()}
 		}
 	case wire.KeyNotFound, wire.NotFound:
 		return optionalHint(listHint(err.Path))
@@ -244,8 +250,10 @@ func hintsForResponse(err *client.Error) []string {
 		return []string{"use a different --idempotency-key for each request"}
 	case wire.InvalidCredentials:
 		return []string{
-			"the role id, secret id or source address is wrong, or the secret id is used up or expired: the server's audit log has the reason",
-			"a role logs in only at its own --mount, and this was " + strings.TrimSuffix(err.Path, "/login"),
+			"check the role ID, the secret ID, and the allowed source addresses; " +
+				"the server's audit log has the reason",
+			"the login went to " + strings.TrimSuffix(err.Path, "/login") + "; if the role is on another mount, " +
+				"pass --mount",
 		}
 	case wire.ApplicationBlocked:
 		return []string{"an administrator can run: signet application unblock NAME"}
@@ -264,15 +272,18 @@ func hintsForResponse(err *client.Error) []string {
 		path, mount := atAppRole(err.Path)
 		if role, ok := strings.CutPrefix(path, "auth/approle/role/"); ok {
 			role, _, _ = strings.Cut(role, "/")
-			return []string{"destroy that secret id with: signet approle secret-id destroy " + Printable(role) + " " + Printable(err.Accessor) + mount, "then run the command again with another --idempotency-key"}
+			return []string{"destroy that secret ID with: signet approle secret-id destroy " + Printable(role) + " " +
+				Printable(err.Accessor) + mount, "then run the command again with another --idempotency-key"}
 		}
 		return []string{"revoke that token with: signet token revoke --accessor " + Printable(err.Accessor), "then run the command again with another --idempotency-key"}
 	case wire.DeletionNotAllowed:
 		return []string{"allow it first with: signet key config " + parseKeyPath(err.Path).Args("--deletion-allowed")}
 	case wire.AuditUnavailable:
-		return []string{"every request needs an audit record: signet status shows why the log cannot be written"}
+		return []string{"the node rejects requests while it can't write its audit log; see the cause with: " +
+			"signet status"}
 	case wire.StorageFull:
-		return []string{"free space on the disk of the server's data directory; signing still works"}
+		return []string{"free up space on the disk that contains the server's data directory; " +
+			"signing still works"}
 	case wire.EncryptionsSpent:
 		return []string{"make a new version with: signet key rotate " + parseKeyPath(err.Path).Args()}
 	case wire.NoLeader, wire.NoLease:
@@ -280,7 +291,8 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.OutcomeUnknown:
 		return []string{"check the result before you retry", "with an --idempotency-key, the same command can be run again safely"}
 	case wire.RateLimited:
-		return []string{"see the limits with: signet quota list", "tokens that may write limits are not limited on sys/quotas"}
+		return []string{"see the limits with: signet quota list",
+			"a token that is allowed to write rate limits can still change them"}
 	case wire.Overloaded:
 		return []string{"try again in a moment"}
 	case wire.BodyTooLarge:
@@ -289,13 +301,15 @@ func hintsForResponse(err *client.Error) []string {
 		}
 	}
 	if strings.HasPrefix(string(err.Code), "share_") && err.Path == "sys/unseal" { // the server rejected an unseal share
-		return []string{"it did not count; check a share without using it: signet operator verify-share"}
+		return []string{"the share wasn't counted; to check a share without submitting it, run: " +
+			"signet operator verify-share"}
 	}
 	if err.Code == "" && isTooLong(err) {
-		return []string{"shorten the long flag, or look at the token"}
+		return []string{"check for a very long flag value, or for extra text in SIGNET_TOKEN"}
 	}
 	if err.Code == "" && isPlainToTLS(err) {
-		return []string{"the server speaks https: set SIGNET_ADDR=" + strings.ReplaceAll(AddressInUse(), "http://", "https://")}
+		return []string{"the server uses HTTPS: set SIGNET_ADDR=" +
+			strings.ReplaceAll(AddressInUse(), "http://", "https://")}
 	}
 	if err.Code == "" {
 		return []string{"SIGNET_ADDR is " + AddressInUse()}

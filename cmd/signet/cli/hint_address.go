@@ -42,17 +42,17 @@ func addressFault(address string) string {
 	u, err := url.Parse("//" + rest)
 	switch scheme = strings.ToLower(scheme); {
 	case strings.Contains(address, "@"):
-		return "leave out the user and password; the token goes into SIGNET_TOKEN"
+		return "remove the user and password from the address, and set SIGNET_TOKEN instead"
 	case strings.Count(address, "://") > 1 && strings.ContainsAny(address, " ;\t\n"):
-		return "put commas between several addresses"
+		return "separate the addresses with commas"
 	case err != nil || u.Hostname() == "":
 		return "write SCHEME://HOST:PORT, with an IPv6 address in brackets"
 	case u.Hostname() == "0.0.0.0" || u.Hostname() == "::":
-		return u.Hostname() + " is for listening; name the node itself, such as 127.0.0.1"
+		return u.Hostname() + " is a listen address; use an address that reaches the node, such as 127.0.0.1"
 	case !hasScheme || scheme != "http" && scheme != "https":
-		return "begin it with https://, or with http:// for a development server: https://" + u.Host
+		return "start the address with https://, or with http:// for a development server: https://" + u.Host
 	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return "leave out all after the port, such as /v1 or /ui: " + scheme + "://" + u.Host
+		return "remove everything after the port, such as /v1 or /ui: " + scheme + "://" + u.Host
 	}
 	return ""
 }

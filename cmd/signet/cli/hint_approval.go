@@ -14,17 +14,18 @@ func approvalHints(err *client.Error) []string {
 	isRule, isRequest := k.rest == "approval-rule", strings.HasPrefix(k.rest, "approvals/")
 	switch {
 	case err.Code == wire.ApprovalRequired && isRule && err.Method == http.MethodDelete:
-		return []string{"ask with: signet approval rule request " + k.Args("--remove --reason REASON")}
+		return []string{"request approval with: signet approval rule request " + k.Args("--remove --reason REASON")}
 	case err.Code == wire.ApprovalRequired && isRule:
 		return []string{"pass the same settings to: signet approval rule request " + k.Args("--reason REASON")}
 	case err.Code == wire.ApprovalRequired:
 		return []string{
-			"to ask for one file: signet sign " + k.Args("FILE --ask REASON"),
-			"to ask for any other command: signet agent --key " + k.Args("--ask REASON --signatures N") + " -- COMMAND",
+			"to request approval for one file, run: signet sign " + k.Args("FILE --ask REASON"),
+			"to request approval for another program, run: signet agent --key " +
+				k.Args("--ask REASON --signatures N") + " -- COMMAND",
 			"if you have already asked, check the state and version with: signet approval list " + k.Args(),
 		}
 	case err.Code == wire.ApprovalNotAllowed && k.rest == "approval-rule/recover":
-		return []string{"the holders of the shares can create one with: signet operator generate-root"}
+		return []string{"create a new root token from the unseal key shares with: signet operator generate-root"}
 	case err.Code == wire.ApprovalNotAllowed:
 		return []string{
 			"see how you are logged in with: signet token lookup" + envTokenNote(),
@@ -33,7 +34,7 @@ func approvalHints(err *client.Error) []string {
 	case isRequest && (err.Code == wire.BadTransition || err.Code == wire.NotFound):
 		return []string{"see the key's requests with: signet approval list " + k.Args()}
 	case isRule && err.Code == wire.NotFound:
-		return []string{"to add one, see: signet approval rule write --help"}
+		return []string{"to add an approval rule, see: signet approval rule write --help"}
 	}
 	return nil
 }

@@ -32,11 +32,13 @@ func ceremonyHints(err *client.Error) []string {
 		}
 		return []string{"SIGNET_ADDR is " + AddressInUse()}
 	case wire.PermissionDenied:
-		return []string{fmt.Sprintf("this needs read, update, delete and sudo on %q; on the node's own machine, shares alone are enough by default", err.Path)}
+		return []string{fmt.Sprintf("this needs read, update, delete, and sudo on %q; by default, "+
+			"you don't need a token if you run the command on the node itself", err.Path)}
 	case wire.CeremonyRunning:
-		return []string{"see its progress and the next step with: " + command + " --status", "if it is abandoned, end it with: " + command + " --cancel"}
+		return []string{"see its progress and the next step with: " + command + " --status",
+			"if nobody is going to finish it, cancel it with: " + command + " --cancel"}
 	case wire.CeremonyNonce, wire.OutcomeUnknown, wire.RateLimited:
-		return []string{"see this node's ceremony with: " + command + " --status"}
+		return []string{"see the progress on this node with: " + command + " --status"}
 	}
 	return nil
 }

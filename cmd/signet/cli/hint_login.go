@@ -41,22 +41,27 @@ func WithLoginHints(err error, l client.LoginSettings) error {
 	case refused.Code != wire.InvalidCredentials:
 		return err
 	case errors.Is(refused, client.ErrUnavailable):
-		return WithHints(err, "the credential may be good: try again later", "if this lasts, an operator checks auth/"+mount+"/config and the server that it names")
+		return WithHints(err, "the server couldn't check your credential, which may still be valid; "+
+			"try again later",
+			"if the problem continues, ask an operator to check auth/"+mount+"/config and the identity provider")
 	case l.Method == "oidc":
-		return WithHints(err, "the login at auth/"+mount+" was refused: "+audit)
+		return WithHints(err, "the login at auth/"+mount+" was denied; "+audit)
 	}
 	explain := "signet auth explain FILE --mount " + mount
 	if l.Role != "" {
 		explain += " --role " + l.Role
 	}
-	return WithHints(err, "the login at auth/"+mount+" was refused: "+audit, "an operator sees which rule fails with: "+explain)
+	return WithHints(err, "the login at auth/"+mount+" was denied; "+audit,
+		"an operator can see which rule failed with: "+explain)
 }
 
 // hintsForNoToken explains client.ErrNoToken.
 func hintsForNoToken(err error) []string {
-	hints := append(optionalHint(unreadVariable("TOKEN")), "store one with: signet login")
+	hints := append(optionalHint(unreadVariable("TOKEN")), "log in with: signet login")
 	if strings.Contains(err.Error(), "you are logged in at") {
-		hints = append(hints, "SIGNET_ADDR is "+AddressInUse()+"; addresses that it lists together count as one server")
+		hints = append(hints,
+			"SIGNET_ADDR is "+AddressInUse()+"; to use one login for several nodes, "+
+				"list all of their addresses in it")
 	}
 	return hints
 }

@@ -31,10 +31,10 @@ func missingText(err *client.Error, message string) string {
 		return "" // the message already names the object
 	}
 	if issuer, name, _ := parseClientPath(err.Path); name != "" && err.Code == wire.NotFound {
-		return "no client named " + name + " of an issuer named " + issuer
+		return "no client named " + name + " was found for the issuer " + issuer
 	}
 	if issuer, profile := parseIssuerPath(err.Path); profile != "" {
-		return "no profile named " + profile + " of an issuer named " + issuer
+		return "no profile named " + profile + " was found for the issuer " + issuer
 	} else if issuer != "" {
 		return "no issuer named " + issuer
 	}

@@ -49,21 +49,24 @@ func tokenEndpointHints(code wire.Code, issuer string) []string {
 	switch code {
 	case wire.InvalidGrant:
 		return []string{
-			"the user has to log in again, unless the token is another client's; the server's audit log has the reason",
-			"each refresh replaces the refresh token, and using an old one ends the login",
+			"check that the token belongs to this client; if it does, " +
+				"the user has to log in again (the audit log has the reason)",
+			"each refresh replaces the refresh token, and reusing an old one revokes the login",
 		}
 	case wire.InvalidDPoPProof:
 		return []string{"the token is bound to the client's DPoP key, so only the client itself can refresh it"}
 	case wire.InvalidScope:
-		return []string{"a refresh cannot add to the scope of the login; see the grant's scope with: " + grants}
+		return []string{"a refresh can't request more scopes than the login has; see the grant's scope with: " + grants}
 	case wire.InvalidTarget:
-		return []string{"the resource must be an audience of the login; omit it to get them all"}
+		return []string{"the resource must be one of the login's audiences; " +
+			"omit it to get a token for all of them"}
 	case wire.UnauthorizedClient:
 		return []string{"see the client's grant types with: " + settings}
 	case wire.UnsupportedGrantType:
-		return []string{"is the server older than this program? compare signet version with signet status"}
+		return []string{"the server may be older than this CLI; " +
+			"compare the output of signet version and signet status"}
 	case wire.InvalidCredentials:
-		return []string{"a client with a secret needs --client-secret-file; see its auth method with: " + settings}
+		return []string{"a confidential client needs --client-secret-file; see its auth method with: " + settings}
 	case wire.PermissionDenied:
 		return []string{`a policy of the application denies the path "jwt/token/` + issuer + `"`}
 	case wire.NoSigningKey:

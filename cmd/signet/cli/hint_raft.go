@@ -18,14 +18,15 @@ func raftHints(err *client.Error) []string {
 	}
 	if strings.HasPrefix(endpoint, "snapshot") {
 		if err.Code == wire.OutcomeUnknown {
-			return []string{"if the restore succeeded, the generation has increased: signet operator snapshot status"}
+			return []string{"to see whether the restore succeeded, check that the generation increased in: " +
+				"signet operator snapshot status"}
 		}
 		return nil
 	}
 	switch err.Code {
 	case wire.NotFound:
 		if strings.HasPrefix(endpoint, "join-token") {
-			return []string{"see them with: signet operator raft join-tokens"}
+			return []string{"see the join tokens with: signet operator raft join-tokens"}
 		}
 		return []string{"see the nodes with: signet operator raft list"}
 	case wire.OutcomeUnknown:
@@ -36,9 +37,10 @@ func raftHints(err *client.Error) []string {
 	}
 	switch err.Code {
 	case wire.AlreadyInitialized:
-		return []string{"a node that is a member already only needs its shares: signet operator unseal", "to let it join another cluster, stop it, move its data_dir away, and start it again"}
+		return []string{"if this node has already joined the cluster, unseal it with: signet operator unseal", "to let it join another cluster, stop it, move its data_dir away, and start it again"}
 	case wire.InvalidCredentials:
-		return []string{"make another one, on the cluster, with: signet operator raft join-token NODE_ID (NODE_ID is the node_id of the node that joins)"}
+		return []string{"create a new join token on the cluster, using the joining node's node_id: " +
+			"signet operator raft join-token NODE_ID"}
 	case wire.NotAdmitted:
 		return []string{"--leader must be the URL of an unsealed node of the cluster; --leader-ca is the CA of its certificate", "the joining node sends the request, so it must be able to reach that URL"}
 	}

@@ -22,11 +22,12 @@ func hintsForFile(err error) []string {
 	case errors.Is(at.Err, syscall.EACCES), errors.Is(at.Err, syscall.EPERM):
 		return []string{fmt.Sprintf("this process runs as user %d, who lacks permission: change the owner of %s, or run it as the user who owns it", os.Getuid(), at.Path)}
 	case errors.Is(at.Err, syscall.ENOSPC), errors.Is(at.Err, syscall.EDQUOT):
-		return []string{"free space on the disk of " + at.Path + ", then start again"}
+		return []string{"free up space on the disk that contains " + at.Path + ", and try again"}
 	case errors.Is(at.Err, syscall.EROFS):
 		return []string{at.Path + " is on a file system that is mounted read-only: choose another directory or remount it"}
 	case errors.Is(at.Err, syscall.ENOTDIR):
-		return []string{at.Path + ", or a directory above it, is a file: move that away or choose another directory"}
+		return []string{"part of the path " + at.Path + " is a file instead of a directory; move that file, " +
+			"or choose another directory"}
 	}
 	return nil
 }
@@ -42,14 +43,15 @@ func hintsForCertificate(err error) (hints []string, ok bool) {
 	switch {
 	case errors.As(err, &unknownCA):
 		if file := savedtext.Getenv("SIGNET_CACERT"); file != "" {
-			return []string{"SIGNET_CACERT is " + file + ": it does not hold the CA that issued the server's certificate"}, true
+			return []string{"SIGNET_CACERT is " + file + ", " +
+				"which doesn't contain the CA that issued the server's certificate"}, true
 		}
 		return append(optionalHint(unreadVariable("CACERT")), "set SIGNET_CACERT to the PEM file of the CA that issued the server's certificate"), true
 	case errors.As(err, &hostname):
-		return []string{"put a name that the certificate is for into SIGNET_ADDR"}, true
+		return []string{"set SIGNET_ADDR to a host name that the server's certificate lists"}, true
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return []string{
-			"is the clock of this machine right? if so, give the server a new certificate",
+			"check this machine's clock; if it is correct, renew the server's certificate",
 			"the server reloads its certificate files when they change, without a restart",
 		}, true
 	}

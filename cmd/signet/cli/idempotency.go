@@ -27,7 +27,7 @@ func commandContext(cmd *cobra.Command) (context.Context, error) {
 	}
 	key := cmd.Flag(IdempotencyFlag).Value.String()
 	if !validIdempotencyKey(key) {
-		return nil, Usage(cmd, "--idempotency-key is 1 to 255 printable ASCII characters")
+		return nil, Usage(cmd, "--idempotency-key must be 1 to 255 printable ASCII characters")
 	}
 	return client.WithIdempotencyKey(cmd.Context(), key), nil
 }

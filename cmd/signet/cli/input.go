@@ -55,12 +55,13 @@ func (c *Env) ReadInput(name string, limit int64) ([]byte, error) {
 
 // openError returns the error for an input that cannot be opened.
 func openError(name string, err error) error {
-	const hint = "the input is a file, or - for stdin"
+	const hint = "pass a file name (or - for stdin)"
 	switch {
 	case looksLikeContent(name) && !IsFile(name):
-		return UsageError("the argument names no file, and is not shown because it may be a secret", hint+", not its content")
+		return UsageError("the input file doesn't exist (its name isn't shown, because it looks like a secret)",
+			hint+", not the file's content")
 	case strings.HasPrefix(name, "@"):
-		return UsageError(err.Error(), hint+"; write its name without the @")
+		return UsageError(err.Error(), hint+", without the @")
 	}
 	return UsageError(err.Error(), hint)
 }

@@ -22,22 +22,24 @@ func CheckPEM(raw []byte, name, label, hint string) (string, error) {
 	text, err := savedtext.Decode(raw)
 	switch {
 	case bytes.Contains(text, []byte("PRIVATE KEY-----")):
-		return "", UsageError(InputName(name)+" holds a private key, and was not sent", "give a file with only "+label+" blocks")
+		return "", UsageError(InputName(name)+" contains a private key, so it wasn't sent to the server",
+			"use a file that contains only "+label+" blocks")
 	case err != nil && bytes.HasPrefix(raw, []byte{0x30}) && label == "X509 CRL": // CAs publish them in DER
 		return string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: raw})), nil
 	case err != nil && bytes.HasPrefix(raw, []byte{0x30}): // an ASN.1 SEQUENCE
 		tool := map[string]string{"PUBLIC KEY": "pkey -pubin", "CERTIFICATE": "x509", "CERTIFICATE REQUEST": "req"}[label]
 		return "", UsageError(InputName(name)+" seems to be DER, not PEM", "convert it with: openssl "+tool+" -inform DER -in FILE")
 	case label == "PUBLIC KEY" && !bytes.Contains(text, []byte(label)) && bytes.Contains(text, []byte("CERTIFICATE-----")):
-		return "", UsageError(InputName(name)+" holds a certificate", "take its public key with: openssl x509 -pubkey -noout -in FILE")
+		return "", UsageError(InputName(name)+" contains a certificate, not a public key",
+			"extract its public key with: openssl x509 -pubkey -noout -in FILE")
 	case label == "CERTIFICATE" && !bytes.Contains(text, []byte(label+"-----")) && bytes.Contains(text, []byte("REQUEST-----")):
-		return "", UsageError(InputName(name)+" holds a certificate request, not a certificate", hint)
+		return "", UsageError(InputName(name)+" contains a certificate request, not a certificate", hint)
 	case label == "CERTIFICATE" && bytes.Contains(text, []byte("BEGIN PKCS7-----")):
-		return "", UsageError(InputName(name)+" holds a PKCS #7 bundle", "convert it with: openssl pkcs7 -print_certs -in FILE")
+		return "", UsageError(InputName(name)+" contains a PKCS #7 bundle, not PEM certificates", "convert it with: openssl pkcs7 -print_certs -in FILE")
 	case label == "PUBLIC KEY" && (bytes.HasPrefix(text, []byte("ssh-")) || bytes.HasPrefix(text, []byte("ecdsa-sha2-"))):
 		return "", UsageError(InputName(name)+" holds an OpenSSH public key", "convert it with: ssh-keygen -e -m PKCS8 -f FILE")
 	case err != nil || !bytes.Contains(text, []byte(label+"-----")):
-		return "", UsageError(InputName(name)+" has no "+label+" in PEM", hint)
+		return "", UsageError(InputName(name)+" has no "+label+" in PEM format", hint)
 	}
 	return string(text), nil
 }

@@ -40,7 +40,9 @@ func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
 	plain, logins := cfg, c.logins
 	cfg.OnLogin = func(auth *wire.Auth) {
 		if c.hasIdempotencyKey {
-			c.Note("warning: --" + IdempotencyFlag + " belongs to one token, and each command logs in again, so it has no effect; run signet login --method first")
+			c.Note("warning: --" + IdempotencyFlag + " has no effect, " +
+				"because it applies to one token and each command logs in again; first run: " +
+				"signet login --method METHOD")
 		}
 		if logins != nil {
 			logins.made.Store(true)
@@ -97,7 +99,8 @@ func (c *Env) Token(ctx context.Context) (client.Secret, error) {
 // KeepOwnLogin keeps the token of the command's own login valid, for the sake of a child that it created.
 func (c *Env) KeepOwnLogin() {
 	for _, l := range c.logins.take() {
-		c.Note("the new token ends with its parent, which is this command's login; so that was not revoked, and lasts " + Seconds(l.auth.LeaseDuration, "forever"))
+		c.Note("this command's login token wasn't revoked, because that would also revoke the new token; " +
+			"the login lasts " + Seconds(l.auth.LeaseDuration, "forever"))
 	}
 }
 
@@ -122,8 +125,9 @@ func (c *Env) revokeOwnLogins(ctx context.Context) {
 			cl.Close()
 		}
 		if err != nil && !errors.Is(err, client.ErrInvalidToken) {
-			c.Note("warning: the token of this command's login could not be revoked, and lasts " + Seconds(l.auth.LeaseDuration, "forever") + ": " +
-				Printable(Describe(err)) + "; a role with --token-type batch leaves no token behind")
+			c.Note("warning: couldn't revoke this command's login token, which lasts " +
+				Seconds(l.auth.LeaseDuration, "forever") + ": " + Printable(Describe(err)) + "; " +
+				"to avoid leftover tokens, give the role --token-type batch")
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (c *Env) Format() (string, error) {
 	case format == "table" || format == "json":
 		return format, nil
 	}
-	return "", fmt.Errorf("%s is table or json, not %q", from, format)
+	return "", fmt.Errorf("%s must be table or json, not %q", from, format)
 }
 
 // Print writes a result to stdout. With JSON output it encodes value. With table output it calls

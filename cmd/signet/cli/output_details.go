@@ -25,7 +25,7 @@ func PrintDetails[T any](c *Env, list wire.DetailedList[T], why string, head Row
 		rows = append(rows, row)
 	}
 	if missing > 0 {
-		c.Note(fmt.Sprintf("no details for %d of %d: %s", missing, len(list.Keys), why))
+		c.Note(fmt.Sprintf("details are missing for %d of %d entries: %s", missing, len(list.Keys), why))
 	}
 	return c.Print(list, func(w io.Writer) error {
 		if len(list.Keys) == 0 {

@@ -35,7 +35,7 @@ func IsNoSecret(err error) bool { return errors.As(err, new(noSecretError)) }
 func SecretFromStdin(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 || (len(args) == 1 && args[0] != "-") {
 		// Do not echo the argument: it may be the secret.
-		return Usage(cmd, "a share or token is not taken from the command line: type it when asked, or pipe it in")
+		return Usage(cmd, "don't pass a share or token on the command line; type it at the prompt, or pipe it in")
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func (c *Env) ReadSecret(ctx context.Context, kind string) (client.Secret, error
 		if kind != "wrapping token" && slices.ContainsFunc(all, func(s client.Secret) bool { return HasWrappingToken(s.Reveal()) }) {
 			hint = UnwrapHint
 		}
-		return client.Secret{}, UsageError("more than one line on stdin, want one "+kind, hint)
+		return client.Secret{}, UsageError("stdin has more than one line, but this command reads only one "+kind, hint)
 	}
 	return all[0], nil
 }
@@ -210,7 +210,8 @@ func secretLines(text, kind string) ([]secrettext.Line, error) {
 func (c *Env) secretOn(line secrettext.Line, kind string, labeled bool) string {
 	secret, ok := line.Secret(kind, labeled)
 	if !ok && kind == "share" && line.LooksLikeShare() {
-		c.Note("warning: " + line.Place + ` of stdin was skipped; if it holds a share, write it as "share: …" on a line of its own`)
+		c.Note("warning: " + line.Place + ` of stdin was skipped; if it contains a share, write it as "share: ` +
+			`…" on its own line`)
 	}
 	return secret
 }

@@ -71,8 +71,8 @@ func (c *Env) checkDestination(path string, replace bool) (os.FileInfo, error) {
 	old, err := os.Lstat(path)
 	switch {
 	case path == "-":
-		return nil, UsageError("this goes into a file, not to stdout",
-			"name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
+		return nil, UsageError("this command can only write to a file, not to stdout",
+			"pass a file name, so that Signet can make sure that the whole file is saved to disk")
 	case errors.Is(err, os.ErrNotExist):
 		return nil, nil
 	case err != nil:
@@ -148,7 +148,8 @@ func createPartial(path string, mode os.FileMode) (*os.File, error) {
 }
 
 func fileExists(path string) error {
-	return UsageError(Printable(path)+" exists already", "no file is overwritten: choose a new name")
+	return UsageError(Printable(path)+" already exists",
+		"choose another name, because this command doesn't overwrite files")
 }
 
 // renameNoReplace renames temp to path. It returns os.ErrExist if path exists.

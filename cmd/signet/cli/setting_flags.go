@@ -156,7 +156,8 @@ func (s *SettingFlags[Request, Data]) ReadFile(read func() (Data, error), ignore
 		return req, Usage(s.cmd, strings.Join(stdin, " and ")+" cannot both read stdin")
 	}
 	if file := s.cmd.Flag("file"); file != nil && file.Changed {
-		hint := "see one with: " + s.cmd.Parent().CommandPath() + " read" + arguments(s.cmd) + " -o json"
+		hint := "for an example of the format, run: " + s.cmd.Parent().CommandPath() + " read" + arguments(s.cmd) +
+			" -o json"
 		return ReadDocument[Request](s.c, file.Value.String(), hint, read, ignored...)
 	}
 	return req, nil

@@ -16,7 +16,8 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 	switch strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "signet ") {
 	case "read", "write", "list", "delete", "patch":
 		if i := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(arg, "/") }); i > 0 {
-			return "signet takes names, not API paths: see " + commandForPath(strings.Trim(args[i], "/")) + " --help; " + useVaultCommand
+			return "to call an API path, run: signet api METHOD PATH; for the matching command, see " +
+				commandForPath(strings.Trim(args[i], "/")) + " --help; " + useVaultCommand
 		}
 	case "secrets":
 		return is + "mount, with enable, list, tune, move and disable"
@@ -35,7 +36,7 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 	case "token capabilities":
 		return is + "policy check PATH"
 	case "version-history":
-		return is + "status, which shows the version that runs"
+		return is + "status, which shows the server's version"
 	case raft + "list-peers", "operator members":
 		return is + raft + "list"
 	case raft + "remove-peer":
@@ -51,29 +52,33 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 	case "operator usage", "operator utilization":
 		return is + "audit report"
 	case "operator migrate":
-		return "Signet has only its own raft storage; docs/coming-from-vault.md moves Vault's keys, and signet operator migrate-seal changes the seal"
+		return "Signet supports only Raft storage; to move keys from Vault, see docs/coming-from-vault.md, " +
+			"and to change the seal, run: signet operator migrate-seal"
 	case "audit enable", "audit disable", "audit list":
-		return "the audit log is always on, and sink blocks in the configuration file ship it; read it with: signet audit search"
+		return "the audit log is always on; to forward it, add a sink block to the configuration file, " +
+			"and to read it, run: signet audit search"
 	case "lease":
 		return "Signet has no leases; tokens are renewed and revoked with: signet token"
 	case "kv":
-		return "Signet has no KV engine, and stores no secrets; store what signet encrypt makes of them"
+		return "Signet has no KV engine; to protect a secret that you store elsewhere, use: signet encrypt"
 	case "pki", "ssh", "transform":
-		return "Signet has no engine but transit; for a certificate from your CA, see: signet key csr --help"
+		return "transit is Signet's only secrets engine; to get a certificate from your CA, see: " +
+			"signet key csr --help"
 	case "namespace":
 		return "Signet has no namespaces; give each team its own mount and policies: signet mount enable PATH"
 	case "plugin":
 		return "Signet has no plugins; transit is enabled with signet mount enable, and auth methods with signet auth enable"
 	case "proxy":
-		return "Signet has no proxy; each command can log in by itself, with SIGNET_ROLE and SIGNET_JWT_FILE, and AppRole has: signet approle login"
+		return "Signet has no proxy; to log in automatically, set SIGNET_ROLE and SIGNET_JWT_FILE, " +
+			"or for AppRole, run: signet approle login"
 	case "path-help":
 		return "Signet has no help for paths; docs/api.md describes every endpoint"
 	case "monitor", "debug", "events":
-		return "a node logs to its stderr; follow its requests with: signet audit tail"
+		return "the server log goes to the node's stderr; to follow requests, run: signet audit tail"
 	case "policy fmt":
 		return "Signet has no formatter; vault policy fmt works on the same files"
 	case "print":
-		return "signet prints no stored token; describe it with: signet token lookup"
+		return "the CLI never prints the stored token; see its details with: signet token lookup"
 	}
 	return ""
 }

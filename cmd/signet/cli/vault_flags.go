@@ -49,7 +49,7 @@ func translateVaultFlags(root *cobra.Command, line []string) ([]string, error) {
 		case !hasValue:
 			line[i] = "--" + f.Name
 		case f.NoOptDefVal != "" && notBool != nil:
-			return nil, Usage(cmd, "--"+f.Name+" takes no value: secrets are typed when asked, or piped in")
+			return nil, Usage(cmd, "--"+f.Name+" takes no value; type the secret at the prompt, or pipe it in")
 		default:
 			line[i] = "--" + f.Name + "=" + value
 		}

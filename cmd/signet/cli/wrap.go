@@ -52,7 +52,8 @@ func (c *Env) PrintWrapInfo(info *wire.WrapInfo) error {
 	if info.WrappedAccessor != "" {
 		rows = append(rows, Row{"wrapped accessor", info.WrappedAccessor})
 	}
-	return c.PrintOnce(info, Columns(rows...), "nobody can unwrap the response, which expires with its token: ask for a new one")
+	return c.PrintOnce(info, Columns(rows...),
+		"the wrapping token is lost and will expire; run the command again to get a new one")
 }
 
 // HasWrappingToken reports whether text seems to contain a wrapping token.
@@ -66,7 +67,8 @@ var bareCredential = regexp.MustCompile(`^sg[tbs]\.`)
 func wrappingTokensAmong(lines []secrettext.Line, secrets []string) (tokens []string, err error) {
 	if !slices.ContainsFunc(secrets, HasWrappingToken) {
 		if slices.ContainsFunc(secrets, bareCredential.MatchString) {
-			return nil, UsageError("stdin has a token or secret id that is not wrapped", "use it as it is, or ask for a wrapped one with --wrap-ttl")
+			return nil, UsageError("stdin contains a token or secret ID that is not wrapped",
+				"use the value directly, or create a wrapped one with --wrap-ttl")
 		}
 		return secrets, nil
 	}
@@ -79,4 +81,5 @@ func wrappingTokensAmong(lines []secrettext.Line, secrets []string) (tokens []st
 }
 
 // UnwrapHint is the hint for a wrapping token that was given in the place of its content.
-const UnwrapHint = "this is a wrapping token: exchange it with signet unwrap, or for a secret id, with signet approle login --wrapped"
+const UnwrapHint = "this is a wrapping token; unwrap it with signet unwrap, or if it contains a secret ID, " +
+	"use signet approle login --wrapped"

@@ -20,7 +20,7 @@ func (f *fault) Error() string { return strings.TrimSpace(f.name + " " + f.why) 
 // findKind sets the kind of a block. That of a role depends on its auth method, which the files or the cluster have.
 func (r *reader) findKind(c *cluster, o *object) error {
 	if (o.block == "profile" || o.block == "client") && o.parent == "" {
-		r.problem(o.at, `%s needs its issuer: %s "ISSUER/%s"`, o, o.block, o.name)
+		r.problem(o.at, `the name of %s must include its issuer: %s "ISSUER/%s"`, o, o.block, o.name)
 		return nil
 	}
 	names := []string{o.name}
@@ -30,7 +30,9 @@ func (r *reader) findKind(c *cluster, o *object) error {
 		names = append(names, strings.Split(o.parent, "/")...)
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return !mountpath.ValidName(name) }) {
-		r.problem(o.at, "%s %+q: a name is 1 to 128 letters, digits, dots, underscores and dashes, and begins with a letter or digit", o.block, o.label())
+		r.problem(o.at,
+			"%s %+q: a name must be 1 to 128 letters, digits, dots, underscores, or dashes, "+
+				"and start with a letter or digit", o.block, o.label())
 		return nil
 	}
 	if o.id == idOf("policy", "root") {
@@ -94,7 +96,9 @@ func (r *reader) checkValues(o *object) bool {
 		if values[name], err = normalValue(o.kind.fields[name], s.value); err != nil {
 			r.problem(s.at, "%s: %v", name, err)
 		} else if strings.HasSuffix(name, fromEnvironment) && strings.Trim(values.text(name), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
-			r.problem(s.at, "%s is the name of an environment variable, in capitals, digits and underscores; the secret itself belongs in no file", name)
+			r.problem(s.at,
+				"%s must be the name of an environment variable (uppercase letters, digits, and underscores); "+
+					"don't put the secret itself in the file", name)
 		} else {
 			o.given[i].value = values[name]
 		}
@@ -113,7 +117,7 @@ func (r *reader) checkValues(o *object) bool {
 
 func (k *kind) suggest(name string) string {
 	if k.has(name + fromEnvironment) {
-		return "a file holds no secret, so name an environment variable in " + name + fromEnvironment
+		return "secrets aren't allowed in files, so name an environment variable in " + name + fromEnvironment
 	}
 	known := slices.Sorted(maps.Keys(k.fields))
 	for _, other := range known {
@@ -121,7 +125,7 @@ func (k *kind) suggest(name string) string {
 			return "did you mean " + other + "?"
 		}
 	}
-	return "it has " + strings.Join(known, ", ")
+	return "the valid settings are " + strings.Join(known, ", ")
 }
 
 // settle gives a block its normal form. old is the cluster's object, or nil.
@@ -145,16 +149,18 @@ func (r *reader) settle(o, old *object) {
 		return
 	}
 	if o.settings.text("token_endpoint_auth_method") == wire.AuthNone && values["dpop_bound_access_tokens"] == nil {
-		r.problem(o.at, "%s has no secret, so it needs dpop_bound_access_tokens: true, or false to accept that whoever steals its tokens can use them", o)
+		r.problem(o.at,
+			"%s is a public client, so set dpop_bound_access_tokens to true, "+
+				"or to false if you accept that stolen tokens can be used", o)
 	}
 	if old == nil {
 		return
 	}
 	for _, name := range o.settings.differences(old.settings) {
 		if slices.Contains(o.kind.fixed, name) {
-			remedy := "it cannot change, so use another name"
+			remedy := "this setting can't be changed, so create a new object with another name"
 			if name == "alg" || name == "key_type" {
-				remedy = "a rotation changes it: signet issuer rotate " + o.name + " --alg ALG"
+				remedy = "to change it, run: signet issuer rotate " + o.name + " --alg ALG"
 			}
 			r.problem(o.where(name), "%s has %s = %s in the cluster; %s", o, name, old.show(name), remedy)
 			return

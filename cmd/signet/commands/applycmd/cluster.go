@@ -188,7 +188,7 @@ func (c *cluster) listAll() (all []*object, err error) {
 		for _, parent := range parents {
 			ids, err := c.list(k, parent)
 			if err != nil {
-				return nil, cli.WithPrefix("the list of each "+k.block, err)
+				return nil, cli.WithPrefix("the list of "+k.block+" objects", err)
 			}
 			for _, i := range ids {
 				all = append(all, &object{id: i, kind: k})

@@ -89,7 +89,9 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 			return err
 		}
 		if !yes && !c.Typed() {
-			return cli.UsageError("nothing was changed, because nobody can be asked", "give --yes to make these changes, or --dry-run to only see them")
+			return cli.UsageError("nothing was changed, "+
+				"because apply needs confirmation and isn't running interactively",
+				"add --yes to apply these changes, or --dry-run to preview them")
 		} else if !yes {
 			if err := c.Confirm(ctx, "this changes the cluster at "+cli.AddressInUse(), "yes"); err != nil {
 				return err
@@ -97,7 +99,8 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 		}
 		done, err := cluster.carryOut(c, plan)
 		if err != nil {
-			return cli.WithHints(err, append(cli.Hints(err), fmt.Sprintf("%d of %d changes were made; the same command makes the rest", done, len(plan)))...)
+			return cli.WithHints(err, append(cli.Hints(err), fmt.Sprintf("%d of %d changes were made; "+
+				"run the command again to apply the rest", done, len(plan)))...)
 		}
 		c.Note("applied")
 		return nil
@@ -135,10 +138,12 @@ you apply it to another cluster, that cluster generates new keys.`,
 			}
 		}
 		if n := len(imported); n != 0 {
-			c.Note(fmt.Sprintf("warning: %d of the keys were imported, such as that of %s; in another cluster, import them before you apply this file", n, imported[0]))
+			c.Note(fmt.Sprintf("warning: %d of the keys were imported (for example, %s); "+
+				"before you apply this file to another cluster, import them there", n, imported[0]))
 		}
 		if n := len(closed); n != 0 {
-			c.Note(fmt.Sprintf("warning: a restore has closed %d of the objects, such as %s; applying this file opens them, so check them first", n, closed[0]))
+			c.Note(fmt.Sprintf("warning: a restore disabled %d of the objects, such as %s; review them first, "+
+				"because applying this file enables them again", n, closed[0]))
 		}
 		return c.Print(blocksAsJSON(objects), func(w io.Writer) error { return writeBlocks(w, objects) })
 	})

@@ -81,7 +81,7 @@ func (r *reader) failed(diags hcl.Diagnostics) bool {
 		}
 		text := strings.ToLower(d.Summary) + ": " + d.Detail
 		if d.Summary == "Variables not allowed" || d.Summary == "Unknown variable" {
-			text = `a text belongs in "straight quotes", and ${ in it is written $${; there are no variables`
+			text = `variables aren't supported; put strings in "straight quotes", and write a literal ${ as $${`
 		}
 		r.problem(position(*cmp.Or(d.Subject, &hcl.Range{})), "%s", text)
 	}
@@ -116,7 +116,9 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 			}
 		}
 		if len(r.objects)+r.problems == before { // with --prune, a wrong path would remove everything
-			r.problem(cli.InputName(name), "there is no block here; of a directory, the files *.hcl and *.json are read, without subdirectories")
+			r.problem(cli.InputName(name),
+				"no blocks were found; in a directory, apply reads only *.hcl and *.json files, "+
+					"and skips subdirectories")
 		}
 	}
 	return r, nil
@@ -124,7 +126,8 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 
 func (r *reader) parse(name string, text []byte) {
 	if n := norm.NFC.QuickSpan(text); !norm.NFC.IsNormal(text[n:]) { // HCL would convert it silently
-		r.env.Note(fmt.Sprintf("warning: %s:%d: accents that are separate characters, here or below, are combined with their letters (Unicode NFC)",
+		r.env.Note(fmt.Sprintf("warning: %s:%d: "+
+			"combining accents on this or later lines were merged with their letters (Unicode NFC)",
 			cli.Printable(cli.InputName(name)), 1+bytes.Count(text[:n], []byte("\n"))))
 	}
 	var functions *hcl.EvalContext // without it, JSON's strings are not templates
@@ -147,7 +150,9 @@ func (r *reader) parse(name string, text []byte) {
 		}
 		if body, ok := part.Body.(*hclsyntax.Body); ok && len(body.Blocks) != 0 && !seenBlock {
 			if seenBlock = true; body.Blocks[0].Type == "path" {
-				r.problem(position(body.Blocks[0].DefRange()), `these are the rules of a policy; move the file to a subdirectory, and name it as in: policy "NAME" { policy = file("policies/NAME.hcl") }`)
+				r.problem(position(body.Blocks[0].DefRange()),
+					"this file contains policy rules; move it to a subdirectory, and refer to it with: "+
+						`policy "NAME" { policy = file("policies/NAME.hcl") }`)
 				return
 			}
 		}
@@ -166,11 +171,12 @@ func (r *reader) parse(name string, text []byte) {
 func (r *reader) readBlock(block *hcl.Block, functions *hcl.EvalContext) {
 	o := &object{id: idOf(block.Type, block.Labels[0]), at: position(block.LabelRanges[0])}
 	if cli.HoldsSecret(block.Labels[0]) {
-		r.problem(o.at, "the name of this %s is a token, which belongs in no file; replace it if the file was shared", o.block)
+		r.problem(o.at, "the name of this %s is a token; remove it from the file, "+
+			"and revoke it if the file was shared", o.block)
 		return
 	}
 	if first := r.byID[o.id]; first != nil {
-		r.problem(o.at, "%s is at %s already", o, first.at)
+		r.problem(o.at, "%s is already defined at %s", o, first.at)
 		return
 	}
 	r.budget.BeginBlock()
@@ -187,7 +193,9 @@ func (r *reader) readBody(o id, given map[string]setting, prefix string, body hc
 	if native, ok := body.(*hclsyntax.Body); ok {
 		for _, inner := range native.Blocks {
 			if prefix != "" || !o.hasGroup(inner.Type) || len(inner.Labels) != 0 {
-				r.problem(position(inner.DefRange()), "%s has no block %s; a setting is written NAME = VALUE, and each object has a block of its own", o, inner.Type)
+				r.problem(position(inner.DefRange()),
+					"%s can't contain a %s block; write settings as NAME = VALUE, "+
+						"and put each object in its own top-level block", o, inner.Type)
 				continue
 			}
 			r.readBody(o, given, inner.Type+".", inner.Body, functions)
@@ -220,9 +228,11 @@ func (r *reader) set(given map[string]setting, name string, e hcl.Expression, fu
 	s := setting{name, position(e.Range()), r.valueOf(e, functions)}
 	switch first, twice := given[name]; {
 	case twice:
-		r.problem(s.at, "%s is at %s already", name, first.at)
+		r.problem(s.at, "%s is already defined at %s", name, first.at)
 	case cli.HoldsSecret(string(s.value)):
-		r.problem(s.at, "%s holds a token or a private key, which belongs in no file; replace it if the file was shared", name)
+		r.problem(s.at,
+			"%s contains a token or a private key; remove the secret from the file, "+
+				"and replace it if the file was shared", name)
 	}
 	given[name] = s
 }
@@ -233,7 +243,7 @@ func (r *reader) nameOf(key hcl.Expression, functions *hcl.EvalContext) string {
 		return ""
 	}
 	if v.Type() != cty.String || v.IsNull() {
-		r.problem(position(key.Range()), "a name must be a word, or a text in quotes")
+		r.problem(position(key.Range()), "a name must be an identifier or a quoted string")
 		return ""
 	}
 	return v.AsString()
@@ -246,7 +256,7 @@ func (r *reader) valueOf(e hcl.Expression, functions *hcl.EvalContext) jsontext.
 		for _, m := range members {
 			name := r.nameOf(m.Key, functions)
 			if object[name] != nil {
-				r.problem(position(m.Key.Range()), "%q is in this object twice", name)
+				r.problem(position(m.Key.Range()), "%q appears twice in this object", name)
 			}
 			object[name] = r.valueOf(m.Value, functions)
 		}
@@ -268,7 +278,8 @@ func (r *reader) valueOf(e hcl.Expression, functions *hcl.EvalContext) jsontext.
 		if digits.IsValid() {
 			return digits
 		} else if digits[0] == '0' && len(bytes.Trim(digits, "0123456789.")) == 0 {
-			r.problem(position(e.Range()), "a number has no leading zero; a text belongs in quotes")
+			r.problem(position(e.Range()), "a number can't have a leading zero; if you meant a string, "+
+				"put it in quotes")
 		}
 	}
 	text, err := ctyjson.Marshal(v, v.Type())

@@ -72,7 +72,7 @@ func completeKey(o *object, s settings) error {
 }
 
 // errIssuersKey marks a key that is part of an issuer.
-var errIssuersKey = errors.New("it is the key of an issuer, and has no block of its own")
+var errIssuersKey = errors.New("this key belongs to an issuer, so configure it in the issuer's block")
 
 func readKey(c *cluster, o *object) (settings, error) {
 	s, err := c.get(o.path())
@@ -127,11 +127,12 @@ func completeIssuer(o *object, s settings) error {
 	case !alg.Known():
 		return &fault{"alg", "is not an algorithm such as ES256, RS256 or EdDSA"}
 	case s["issuer"] == nil && isZero(s["outbound"]):
-		return &fault{"issuer", "is missing: the URL that tokens name as their iss"}
+		return &fault{"issuer", "is missing; set it to the URL for the tokens' iss claim"}
 	case alg.Kty() == jose.KtyRSA:
 		s.setDefault("key_type", wire.KeyRSA2048)
 	case o.setting("key_type").value != nil && s["key_type"] != nil && !keyTypeFits(s.text("key_type"), alg):
-		return &fault{"key_type", "does not fit the alg " + string(alg) + "; set alg, and leave key_type out unless that is for RSA"}
+		return &fault{"key_type", "doesn't match the algorithm " + string(alg) + "; set alg, " +
+			"and set key_type only for RSA"}
 	default:
 		delete(s, "key_type") // it follows from alg
 	}
@@ -201,14 +202,14 @@ func completeProfile(o *object, s settings) error {
 	}
 	key, err := jose.ParseForeignJWK(p.Encrypt.Recipient)
 	if err != nil {
-		return &fault{"encrypt.recipient", "is refused: " + err.Error()}
+		return &fault{"encrypt.recipient", "is invalid: " + err.Error()}
 	}
 	spki, err := key.SPKI()
 	if err == nil {
 		s["encrypt.recipient"], err = jose.RecipientJWK(spki, jose.KeyAlg(p.Encrypt.Alg), key.KID)
 	}
 	if err != nil {
-		return &fault{"encrypt.recipient", "is refused: " + err.Error()}
+		return &fault{"encrypt.recipient", "is invalid: " + err.Error()}
 	}
 	s["encrypt.recipient"] = encode(s["encrypt.recipient"])
 	return nil

@@ -63,10 +63,11 @@ func (r *reader) prune(c *cluster) (resets, removals []*change, err error) {
 		}
 	}
 	if len(keys) != 0 { // a misspelled label would otherwise only show as a new key
-		r.env.Note(fmt.Sprintf("keys and issuers that are not in the files stay: %d, such as %s", len(keys), keys[0]))
+		r.env.Note(fmt.Sprintf("--prune keeps the keys and issuers that aren't in the files (%d, such as %s)", len(keys), keys[0]))
 	}
 	if len(others) != 0 {
-		r.env.Note(fmt.Sprintf("mounts and auth configurations that are not in the files stay: %d, such as %s", len(others), others[0]))
+		r.env.Note(fmt.Sprintf("--prune keeps the mounts and auth configurations that aren't in the files (%d, "+
+			"such as %s)", len(others), others[0]))
 	}
 	otherKeys := slices.DeleteFunc(listed, func(o *object) bool { return o.block != "key" })
 	if err := r.checkKeptRules(c, otherKeys, removed); err != nil {

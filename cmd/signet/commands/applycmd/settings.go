@@ -56,7 +56,7 @@ func normalValue(f facts.Field, v jsontext.Value) (jsontext.Value, error) {
 		return v, nil
 	}
 	if v.Kind() == '"' && t == reflect.TypeFor[[]string]() {
-		return nil, errors.New("want a list, in square brackets")
+		return nil, errors.New("must be a list in square brackets")
 	}
 	read := reflect.New(t).Interface()
 	if err := json.Unmarshal(v, read, json.RejectUnknownMembers(true)); err != nil {

@@ -39,7 +39,7 @@ func (c *cluster) carryOut(env *cli.Env, plan []*change) (int, error) {
 			return int(done.Load()), err
 		}
 		if rest = rest[len(batch):]; len(plan) > step {
-			progress(fmt.Sprintf("%d of %d changes are made", done.Load(), len(plan)), 0, 0)
+			progress(fmt.Sprintf("applied %d of %d changes", done.Load(), len(plan)), 0, 0)
 		}
 	}
 	return len(plan), nil
@@ -61,7 +61,8 @@ func (c *cluster) change(ch *change) error {
 	// Where the server respells a value, every later run would find a difference.
 	if now, err := c.read(ch.kind, ch.id); err == nil && now != nil {
 		for _, name := range ch.settings.differences(now.settings) {
-			ch.warnings = append(ch.warnings, fmt.Sprintf("the cluster now has %s = %s; write it so at %s, or it will differ again", name, now.show(name), ch.where(name)))
+			ch.warnings = append(ch.warnings, fmt.Sprintf("the server stored %s = %s; use that value at %s, "+
+				"or every run will show a difference", name, now.show(name), ch.where(name)))
 		}
 	}
 	return nil
@@ -95,8 +96,10 @@ func missingSecrets(plan []*change) error {
 	for _, ch := range plan {
 		for name := range ch.settings {
 			if strings.HasSuffix(name, fromEnvironment) && os.Getenv(ch.settings.text(name)) == "" {
-				missing = append(missing, cli.UsageError(ch.where(name)+": the environment variable that "+name+" names is not set",
-					"a write of "+ch.String()+" replaces its secret too; nothing was changed"))
+				missing = append(missing, cli.UsageError(ch.where(name)+": the environment variable in "+name+
+					" is not set",
+					"set the variable, because updating "+ch.String()+" also replaces its secret; "+
+						"nothing was changed"))
 			}
 		}
 	}

@@ -70,7 +70,8 @@ key's requests, including recently closed ones.`,
 			list.Requests = slices.DeleteFunc(list.Requests, func(r wire.Approval) bool { return !r.Mine })
 		}
 		if list.Truncated {
-			c.Note("warning: older requests were left out; name a key to see all of its requests")
+			c.Note("warning: older requests aren't shown; to see all of a key's requests, run: " +
+				"signet approval list KEY")
 		}
 		return c.Print(list, cli.Columns(listRows(list.Requests)...))
 	})

@@ -34,8 +34,8 @@ func onRequest(
 
 		err = w.submit(ctx, Ask{t.key, *req})
 		if err == nil && w.requests[0].SameToken && c.LoggedInItself() {
-			err = cli.WithHints(errors.New("nobody could use this request, because the key's rule sets same_token, "+
-				"and this command's login ends when it exits"),
+			err = cli.WithHints(errors.New("the request wasn't created, "+
+				"because the key's rule sets same_token and this command's token is revoked when it exits"),
 				"run signet login first, so that later commands have the same token")
 		}
 		if err == nil && *wait {

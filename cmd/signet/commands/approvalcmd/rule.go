@@ -36,12 +36,13 @@ func (t target) printRule(c *cli.Env, rule wire.ApprovalRule) error {
 
 	key := cli.KeyPath{Mount: t.mount, Name: t.key}
 	if !rule.SameToken {
-		c.Note(cli.Printable("another login with a job's details can use its approval; to prevent that, run: " +
-			"signet approval rule write " + key.Args("--same-token")))
+		c.Note(cli.Printable("another login with the same claims as a job can use that job's approval; " +
+			"to prevent that, run: signet approval rule write " + key.Args("--same-token")))
 	}
 	if rule.RequesterRole == "" {
-		c.Note(cli.Printable("an administrator can ask in a job's name; to pin a jwt or oidc role, run: " +
-			"signet approval rule request " + key.Args("--requester-mount PATH --requester-role ROLE --reason REASON")))
+		c.Note(cli.Printable("an administrator could impersonate a job to request approval; " +
+			"to pin the job's jwt or oidc role, run: signet approval rule request " +
+			key.Args("--requester-mount PATH --requester-role ROLE --reason REASON")))
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ it.`,
 	wrapped := cmd.Flags().Bool("wrapped", false, "read a wrapping token that contains the secret ID")
 	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
 		if *wrapped && *none {
-			return cli.Usage(cmd, "--wrapped and --no-secret-id exclude each other")
+			return cli.Usage(cmd, "use either --wrapped or --no-secret-id, not both")
 		}
 		if *wrapped {
 			cl, token, err := connectWithWrappingToken(ctx, c)
@@ -150,7 +150,7 @@ it.`,
 func roleIDArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 {
 		// Do not echo the extra argument: it may be the secret id.
-		return cli.Usage(cmd, "a secret id is not taken from the command line: type it when asked, or pipe it in")
+		return cli.Usage(cmd, "don't pass a secret ID on the command line; type it at the prompt, or pipe it in")
 	}
 	return cli.ExactArgs("ROLE_ID")(cmd, args)
 }

@@ -52,7 +52,8 @@ func newSecretIDCreateCommand(c *cli.Env) *cobra.Command {
 		return c.PrintOnce(made, cli.Columns(
 			cli.Row{"secret id", made.SecretID.Reveal()}, cli.Row{"accessor", made.Accessor},
 			cli.Row{"uses", useLimit(made.NumUses)}, cli.Row{"lifetime", cli.Seconds(made.TTL, "does not expire")},
-		), "destroy the lost secret id: signet approle secret-id destroy "+cli.Printable(args[0])+" "+cli.Printable(made.Accessor))
+		), "destroy the lost secret ID with: signet approle secret-id destroy "+cli.Printable(args[0])+" "+
+			cli.Printable(made.Accessor))
 	})
 }
 
@@ -110,7 +111,8 @@ exists.`}
 			return err
 		}
 		if err := appRoleOf(cmd, cl).DestroySecretID(ctx, args[0], args[1]); isGone(err) {
-			c.Note("warning: nothing was destroyed: " + cli.Printable(args[0]) + " is no role, or has no secret id with this accessor")
+			c.Note("warning: nothing was destroyed, " +
+				"because no secret ID with this accessor was found for the role " + cli.Printable(args[0]))
 			return c.Print(map[string]string{"missing": args[1]}, cli.Line("there was no such secret id"))
 		} else if err != nil {
 			return err

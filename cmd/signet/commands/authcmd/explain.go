@@ -29,7 +29,7 @@ aren't checked. Requires update on auth/MOUNT/explain, and read on the role.`,
 		Example: "  signet auth explain id-token --role deploy\n  signet auth explain pod-token --method kubernetes --role web\n  signet auth explain client.pem",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 { // do not echo an argument: it may be the JWT
-				return cli.Usage(cmd, "want one file; the role goes into --role")
+				return cli.Usage(cmd, "pass exactly one file, and use --role to choose the role")
 			}
 			return nil
 		},
@@ -54,10 +54,11 @@ aren't checked. Requires update on auth/MOUNT/explain, and read on the role.`,
 		case chain != "" && cmp.Or(typ, "cert") == "cert":
 			req.Certificate, typ = wire.StringOf(chain), "cert"
 		case typ == "cert":
-			return cli.UsageError(cli.InputName(name)+" holds no certificate", "")
+			return cli.UsageError(cli.InputName(name)+" contains no certificate", "")
 		default:
 			if req.JWT, err = client.ExtractJWT(raw, cli.InputName(name)); err != nil {
-				return cli.UsageError(strings.TrimPrefix(err.Error(), client.ErrNoJWT.Error()+": "), "give a JWT, or for the method cert a certificate")
+				return cli.UsageError(strings.TrimPrefix(err.Error(), client.ErrNoJWT.Error()+": "),
+					"pass a file with a JWT, or with a certificate for the cert method")
 			}
 			if env.Method == "kubernetes" || env.Method == "oidc" {
 				typ = cmp.Or(typ, env.Method)
@@ -75,7 +76,9 @@ aren't checked. Requires update on auth/MOUNT/explain, and read on the role.`,
 		}
 		result, err := cl.JWTAuth(path).Explain(ctx, req) // the call is the same for all methods
 		if cli.CodeOf(err) == wire.UnsupportedPath {
-			return cli.WithHints(err, "auth/"+cli.Printable(path)+" is no mount of jwt, oidc, kubernetes or cert; choose one with --mount or --method", "see the mounts with: signet auth list")
+			return cli.WithHints(err,
+				"auth/"+cli.Printable(path)+" isn't a jwt, oidc, kubernetes, or cert auth method; "+
+					"choose one with --mount or --method", "see the mounts with: signet auth list")
 		}
 		if err != nil {
 			return err

@@ -14,7 +14,7 @@ func listApplicationDetails(ctx context.Context, c *cli.Env, cl *client.Client) 
 		return err
 	}
 	head := cli.Row{"NAME", "STATE", "OWNER", "POLICIES", "ROLES", "FIRST LOGIN"}
-	return cli.PrintDetails(c, list, "they need the read capability on identity/applications/NAME", head, func(a wire.ApplicationData) cli.Row {
+	return cli.PrintDetails(c, list, "you need the read capability on identity/applications/NAME", head, func(a wire.ApplicationData) cli.Row {
 		return cli.Row{a.State, a.Owner, a.Policies, a.Roles, optionalTime(a.Activated)}
 	})
 }
@@ -26,7 +26,7 @@ func listTokenDetails(ctx context.Context, c *cli.Env, cl *client.Client) error 
 	}
 	why := "these tokens have expired"
 	if len(list.KeyInfo) == 0 {
-		why = "they need the update capability on auth/token/lookup-accessor, and a token that has not expired"
+		why = "you need the update capability on auth/token/lookup-accessor, and expired tokens have no details"
 	}
 	head := cli.Row{"ACCESSOR", "DISPLAY NAME", "APPLICATION", "POLICIES", "CREATED", "EXPIRES"}
 	return cli.PrintDetails(c, list, why, head, func(t wire.TokenData) cli.Row {

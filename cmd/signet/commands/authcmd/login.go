@@ -13,7 +13,7 @@ import (
 )
 
 // errBadLogin means that the server rejected the token that the user just entered.
-var errBadLogin = errors.New("the server does not know this token, and nothing was stored")
+var errBadLogin = errors.New("login failed because the server doesn't recognize this token; nothing was stored")
 
 func newLoginCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
@@ -96,8 +96,8 @@ func loginWithToken(ctx context.Context, c *cli.Env) error {
 			return cli.WithHints(errBadLogin, mistake)
 		}
 		return cli.WithHints(errBadLogin,
-			"it was mistyped, has expired or was revoked, or belongs to a server other than "+cli.AddressInUse(),
-			"with a role id and a secret id: signet approle login ROLE_ID",
+			"the token may be mistyped, expired, revoked, or from a server other than "+cli.AddressInUse(),
+			"to log in with a role ID and a secret ID, run: signet approle login ROLE_ID",
 		)
 	}
 	if err != nil {
@@ -127,6 +127,6 @@ func storeToken(c *cli.Env, token client.Secret) error {
 	if os.Getenv("SIGNET_TOKEN") != "" {
 		c.Note("warning: SIGNET_TOKEN is set and overrides the token just stored")
 	}
-	c.Note("the token is stored in " + path + ", for the next commands")
+	c.Note("the token is stored in " + path + ", and later commands will use it")
 	return nil
 }

@@ -49,11 +49,12 @@ func (b *browserLogin) addFlags(cmd *cobra.Command) {
 
 func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTAuth, l client.LoginSettings) (*wire.Auth, error) {
 	if b.port < 0 || b.port > 65535 || b.timeout <= 0 {
-		return nil, cli.UsageError("--port is 0 to 65535, and --timeout more than 0", "")
+		return nil, cli.UsageError("--port must be 0 to 65535, and --timeout must be greater than 0", "")
 	}
 	listeners, err := listenOnLoopback(b.port)
 	if err != nil {
-		return nil, cli.WithHints(err, "is another login waiting? end it, or choose another --port that the provider allows")
+		return nil, cli.WithHints(err,
+			"if another login is using the port, stop it, or choose another --port that the provider allows")
 	}
 	for _, listener := range listeners {
 		defer func() { _ = listener.Close() }()
@@ -67,14 +68,15 @@ func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTA
 		return nil, err
 	}
 	if authURL == "" {
-		return nil, cli.WithHints(errors.New("the server began no login with the redirect URI "+redirect),
+		return nil, cli.WithHints(errors.New("the server couldn't start a login with the redirect URI "+redirect),
 			"the role must have the type oidc and allow the URI: signet auth oidc role read "+cmp.Or(l.Role, "ROLE")+" --mount "+cmp.Or(l.Mount, "oidc"),
 			"the server's audit log has the reason")
 	}
 	// The system opens any kind of URL, and some kinds start programs.
 	parsed, err := url.Parse(authURL)
 	if err != nil || parsed.Scheme != "https" && parsed.Scheme != "http" || parsed.Query().Get("state") == "" {
-		return nil, errors.New("the server's URL for the login is not a web address with a state")
+		return nil, errors.New("the server returned an invalid login URL: " +
+			"it must be an HTTP or HTTPS URL with a state parameter")
 	}
 
 	state := parsed.Query().Get("state")
@@ -91,7 +93,7 @@ func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTA
 	c.Note("finish the login in your browser, at:\n\n    " + cli.Printable(authURL) + "\n")
 	if !b.noBrowser {
 		if err := openBrowser(authURL); err != nil {
-			c.Note("no browser could be started, so open the URL yourself: " + cli.Printable(err.Error()))
+			c.Note("couldn't start a browser, so open the URL yourself: " + cli.Printable(err.Error()))
 		}
 	}
 	select {
@@ -100,7 +102,7 @@ func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTA
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-time.After(b.timeout):
-		return nil, cli.WithHints(fmt.Errorf("the browser did not come back within %v", b.timeout),
+		return nil, cli.WithHints(fmt.Errorf("the login wasn't completed in the browser within %v", b.timeout),
 			"the provider must allow the redirect URI "+redirect,
 			"if the browser runs on another machine, forward the port from there with ssh -L")
 	}
@@ -176,15 +178,17 @@ func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	case subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(c.state)) != 1 || c.used.Swap(true):
-		writePage(w, http.StatusBadRequest, "Not this login", "This response belongs to no login that is waiting. Use the URL that signet login printed last.")
+		writePage(w, http.StatusBadRequest, "Unknown login attempt",
+			"This page doesn't belong to the login in progress. Open the most recent URL that signet login printed.")
 		return
 	}
 	var result callbackResult
 	switch {
 	case query.Has("error"):
-		result.err = errors.New(strings.TrimSuffix("the provider refused the login: "+query.Get("error")+": "+query.Get("error_description"), ": "))
+		result.err = errors.New(strings.TrimSuffix("the identity provider denied the login: "+query.Get("error")+": "+
+			query.Get("error_description"), ": "))
 	case query.Get("code") == "":
-		result.err = errors.New("the provider sent neither a code nor an error")
+		result.err = errors.New("the identity provider's response contains no authorization code")
 	default:
 		result.auth, result.err = c.redeem(query)
 	}

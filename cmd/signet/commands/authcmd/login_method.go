@@ -38,7 +38,8 @@ type methodFlag struct{ cli.ChoiceFlag }
 
 func (f methodFlag) Set(text string) error {
 	if err := f.ChoiceFlag.Set(text); err != nil {
-		return errors.New(err.Error() + "; AppRole has signet approle login, and a path goes into --mount")
+		return errors.New(err.Error() + "; for AppRole, use signet approle login, and to choose a mount path, " +
+			"use --mount")
 	}
 	return nil
 }
@@ -64,7 +65,7 @@ func (l *loginFlags) resolve(cmd *cobra.Command, args []string) error {
 	}
 	if len(args) == 1 && l.Method != "token" {
 		if !slices.Contains(takes, "jwt-file") || l.JWTFile != "" {
-			return cli.Usage(cmd, "this login reads nothing from stdin: leave out the -")
+			return cli.Usage(cmd, "remove the - argument, because this login method doesn't read from stdin")
 		}
 		l.JWTFile = "-"
 	}

@@ -53,7 +53,7 @@ is only removed.`,
 			result.Forgotten = true
 		}
 		if os.Getenv("SIGNET_TOKEN") != "" {
-			c.Note("warning: SIGNET_TOKEN is set, and the next commands still use it")
+			c.Note("warning: SIGNET_TOKEN is set, so later commands will still use that token")
 		}
 		switch {
 		case !result.Forgotten:
@@ -80,9 +80,11 @@ func revokeStored(ctx context.Context, c *cli.Env, token client.Secret, confirme
 		c.Note("warning: a batch token cannot be revoked, and stays valid for " + cli.Seconds(data.TTL, "a moment"))
 		return false, nil
 	case slices.Contains(data.Policies, "root") && !confirmed:
-		const warning = "this revokes a root token and all tokens created with it; a new one takes a quorum of shares"
+		const warning = "this revokes a root token and all tokens created with it; to get a new root token, " +
+			"you need the unseal key shares"
 		if !c.Interactive() {
-			return false, cli.UsageError(warning, "confirm with --yes, or only forget the token with --no-revoke")
+			return false, cli.UsageError(warning,
+				"confirm with --yes, or use --no-revoke to remove the stored token without revoking it")
 		}
 		if err := c.Confirm(ctx, warning, "root"); err != nil {
 			return false, err

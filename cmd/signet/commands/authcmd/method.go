@@ -88,7 +88,8 @@ func checkMountType(ctx context.Context, cl *client.Client, cmd *cobra.Command, 
 	if err != nil || got.Type == want || isJWT(got.Type) && isJWT(want) {
 		return nil
 	}
-	return cli.UsageError("auth/"+mount+" has the method "+got.Type+", not "+want, "choose another --mount; see them with: signet auth list")
+	return cli.UsageError("the auth method at auth/"+mount+" has the type "+got.Type+", not "+want,
+		"choose another --mount; see the auth methods with: signet auth list")
 }
 
 // withMethodHints names what is missing, which the path of a request does not tell.
@@ -106,9 +107,11 @@ func withMethodHints(cmd *cobra.Command, mount string, err error) error {
 	case refused.Code != wire.NotFound:
 		return err
 	case kind == "config":
-		return cli.WithHints(errors.New("auth/"+mount+" has no settings yet"), "write them with: "+cmd.Parent().CommandPath()+" write"+flag)
+		return cli.WithHints(errors.New("auth/"+mount+" has no settings yet"), "configure it with: "+
+			cmd.Parent().CommandPath()+" write"+flag)
 	}
-	return cli.WithHints(errors.New("no "+kind+" named "+cmd.Flags().Arg(0)+" in auth/"+mount), "see them with: "+cmd.Parent().CommandPath()+" list"+flag)
+	return cli.WithHints(errors.New("no "+kind+" named "+cmd.Flags().Arg(0)+" in auth/"+mount),
+		"see which ones exist with: "+cmd.Parent().CommandPath()+" list"+flag)
 }
 
 func (m method[CR, CD, RR, RD]) writeConfig(config object[CR, CD]) *cobra.Command {
@@ -125,7 +128,7 @@ you omit are reset to their defaults.`,
 			return err
 		}
 		if len(cli.FieldsOf(req)) == 0 {
-			return cli.Usage(cmd, "no setting is given")
+			return cli.Usage(cmd, "pass at least one setting")
 		}
 		old, readErr := s.read(ctx, "")
 		if err := s.write(ctx, "", req); err != nil {
@@ -198,7 +201,8 @@ func droppedBindings[Request any](old any, req Request) string {
 		return ""
 	}
 	slices.Sort(lost)
-	return "the role would no longer bind " + cli.Printable(strings.Join(lost, ", ")) + "; a flag replaces its whole list or map, so repeat what is to stay"
+	return "the role would no longer bind " + cli.Printable(strings.Join(lost, ", ")) + "; " +
+		"each flag replaces its whole list or map, so include the values that you want to keep"
 }
 
 // isBinding reports whether a role may admit more callers when the field is empty.

@@ -18,7 +18,7 @@ import (
 
 func readLeeway(_ context.Context, in cli.FlagInput) (any, error) {
 	if cli.Convert(in.Text, new(wire.Leeway)) != nil || in.Text == "" {
-		return nil, cli.Usage(in.Cmd, in.Flag+" wants a duration such as 30s, or -1 for none")
+		return nil, cli.Usage(in.Cmd, in.Flag+" must be a duration such as 30s, or -1 for none")
 	}
 	return in.Text, nil
 }
@@ -51,7 +51,9 @@ func readPublicKeys(c *cli.Env, name string) (string, error) {
 	case err != nil || jsontext.Value(text).Kind() != '{':
 		return cli.CheckPEM(raw, name, "PUBLIC KEY", "")
 	case privateJWK.Match(text), bytes.Contains(text, []byte("PRIVATE KEY")):
-		return "", cli.UsageError(cli.InputName(name)+" holds a private key, and was not sent", "give a file with only public keys")
+		return "", cli.UsageError(cli.InputName(name)+" contains a private key, "+
+			"so it wasn't sent to the server",
+			"use a file that contains only public keys")
 	}
 	return string(text), nil
 }
@@ -61,7 +63,7 @@ func readClaimMappings(_ context.Context, in cli.FlagInput) (any, error) {
 	for _, item := range in.Values {
 		claim, key, ok := strings.Cut(item, "=")
 		if !ok || claim == "" {
-			return nil, cli.Usage(in.Cmd, in.Flag+" wants claim=key")
+			return nil, cli.Usage(in.Cmd, in.Flag+" must have the form claim=key")
 		}
 		if _, repeated := mappings[claim]; repeated {
 			return nil, cli.Usage(in.Cmd, in.Flag+" has "+cli.Printable(claim)+" twice")
@@ -83,10 +85,10 @@ func readBoundClaims(_ context.Context, in cli.FlagInput) (any, error) {
 		}
 		switch earlier, repeated := claims[name]; {
 		case !ok || name == "":
-			return nil, cli.Usage(in.Cmd, in.Flag+" wants name=text or name:=JSON")
+			return nil, cli.Usage(in.Cmd, in.Flag+" must have the form name=text or name:=JSON")
 		case text == "":
 			return nil, cli.UsageError(in.Flag+" has no value for "+cli.Printable(name),
-				`is a shell variable not set? for an empty claim, write name:='""'`)
+				`check for an unset shell variable; to require an empty claim, write name:='""'`)
 		case repeated:
 			value = append(asList(earlier), asList(value)...)
 		}
@@ -105,8 +107,9 @@ func asList(value any) []any {
 // readSecretFile never quotes the file's name, since people give the secret in its place.
 func readSecretFile(ctx context.Context, in cli.FlagInput, kind string) ([]byte, error) {
 	if in.Text != "-" && !cli.IsFile(in.Text) {
-		return nil, cli.UsageError(in.Flag+" names no file, and is not shown because it may be the secret",
-			"give a file, or - to type the secret or pipe it in")
+		return nil, cli.UsageError("the file in "+in.Flag+" doesn't exist (its name isn't shown, "+
+			"because it may be the secret)",
+			"pass a file name, or - to type the secret or pipe it in")
 	}
 	return readCredential(ctx, in.Env, in.Text, kind)
 }
@@ -131,7 +134,8 @@ func readOIDCClientSecret(ctx context.Context, in cli.FlagInput) (any, error) {
 	text, err := savedtext.Decode(raw)
 	secret := strings.TrimSpace(string(text)) // a provider's secret may have any character, so nothing else is removed
 	if err != nil || secret == "" || strings.ContainsAny(secret, "\r\n") || jsontext.Value(secret).Kind() == '{' && jsontext.Value(secret).IsValid() {
-		return nil, cli.UsageError(cli.InputName(in.Text)+" must hold only the client secret, as one line of text", "")
+		return nil, cli.UsageError(cli.InputName(in.Text)+" must contain only the client secret, "+
+			"as one line of text", "")
 	}
 	if savedtext.Secret(secret) != secret {
 		in.Note("warning: the client secret seems to have quotes or a label, which are stored as part of it")

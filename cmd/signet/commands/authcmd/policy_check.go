@@ -52,15 +52,15 @@ error. Exits with 4 if access is denied or the policy is invalid.`,
 		case len(args) > 1:
 			return cli.Usage(cmd, "too many arguments: "+cli.Printable(args[1]))
 		case countTrue(f.Changed("policy"), f.Changed("accessor"), f.Changed("file") && q.req.DraftOf == "") > 1:
-			return cli.Usage(cmd, "at most one of --policy, --accessor and --file")
+			return cli.Usage(cmd, "use only one of --policy, --accessor, and --file")
 		case f.Changed("file") && q.file == "", f.Changed("accessor") && *accessor == "":
-			return cli.Usage(cmd, "--file and --accessor take a value: omit them to check the current token")
+			return cli.Usage(cmd, "--file and --accessor can't be empty; omit them to check the current token")
 		case f.Changed("draft-of") && (q.req.DraftOf == "" || q.file == "" || len(args) == 0):
-			return cli.Usage(cmd, "--draft-of needs a name, --file and PATH")
+			return cli.Usage(cmd, "--draft-of requires a policy name, --file, and a PATH argument")
 		case len(args) == 0 && q.file == "":
 			return cli.Usage(cmd, "PATH is missing")
 		case len(args) == 0 && len(*capabilities) > 0:
-			return cli.Usage(cmd, "PATH is missing: --capability is about a path")
+			return cli.Usage(cmd, "PATH is missing, and --capability requires it")
 		}
 		return nil
 	}

@@ -79,7 +79,7 @@ write rate limits can always manage them.`,
 	}
 	return quotas.write(cmd, "quota", func(_ context.Context, _ quotaStore, _ string, q *wire.QuotaRequest) error {
 		if q.Per.Value != "" && !slices.Contains(quotaGroupings(), q.Per.Value) {
-			return cli.Usage(cmd, "per must be source, token or application")
+			return cli.Usage(cmd, "--per must be source, token, or application")
 		}
 		// A file from a read describes the original limit in these fields, which a copy or a new path would contradict.
 		q.Name, q.Inheritable = wire.String{}, wire.Bool{}

@@ -30,11 +30,11 @@ func tokenArgs(cmd *cobra.Command) *tokenSelector {
 		switch {
 		case len(args) > 1 || (len(args) == 1 && args[0] != "-"):
 			// Do not echo the argument: it may be a token.
-			return cli.Usage(cmd, "a token is not taken from the command line: write - to type it or pipe it in")
+			return cli.Usage(cmd, "don't pass a token on the command line; pass - to type it or pipe it in")
 		case cmd.Flags().Changed("accessor") && *w.accessor == "":
 			return cli.Usage(cmd, "--accessor is empty: omit it to select the current token")
 		case len(args) == 1 && *w.accessor != "":
-			return cli.Usage(cmd, "either - or --accessor")
+			return cli.Usage(cmd, "use either - or --accessor, not both")
 		}
 		w.stdin = len(args) == 1
 		return nil

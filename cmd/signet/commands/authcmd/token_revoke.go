@@ -27,7 +27,8 @@ one can log in again.`,
   signet token revoke --path auth/approle/login
   signet token revoke --path auth/token/create/ci`,
 	}
-	cli.AcceptVaultFlags(cmd, nil, map[string]string{"mode": "for -mode=path write --path PATH, and for -mode=orphan --keep-children"})
+	cli.AcceptVaultFlags(cmd, nil, map[string]string{"mode": "use --path PATH instead of -mode=path, " +
+		"and --keep-children instead of -mode=orphan"})
 	w := tokenArgs(cmd)
 	self := cmd.Flags().Bool("self", false, "revoke the current token")
 	path := cli.AddNonEmptyFlag(cmd, "path", "revoke all tokens that were issued at or below this `path`")
@@ -35,10 +36,10 @@ one can log in again.`,
 	keep := cmd.Flags().Bool("keep-children", false, "don't revoke the token's child tokens (only with -)")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if chosen := countTrue(w.stdin, *w.accessor != "", *self, *path != ""); chosen != 1 {
-			return cli.Usage(cmd, "say which token: one of -, --accessor, --self and --path")
+			return cli.Usage(cmd, "select the token with exactly one of -, --accessor, --self, or --path")
 		}
 		if *keep && !w.stdin {
-			return cli.Usage(cmd, "--keep-children requires -")
+			return cli.Usage(cmd, "--keep-children requires the token itself; pass - to type it or pipe it in")
 		}
 		cl, missed, err := connectToRevoke(c)
 		if err != nil {

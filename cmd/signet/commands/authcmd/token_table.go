@@ -16,7 +16,7 @@ import (
 func printAuth(c *cli.Env, auth *wire.Auth) error {
 	lost := "revoke the lost token: signet token revoke --accessor " + cli.Printable(auth.Accessor)
 	if auth.TokenType == wire.BatchToken {
-		lost = "a batch token is not stored, so there is nothing to remove: create another"
+		lost = "create another token; the lost batch token isn't stored, so it needs no cleanup"
 	}
 	return c.PrintOnce(auth, cli.Columns(append([]cli.Row{{"token", auth.ClientToken.Reveal()}}, authRows(auth)...)...), lost)
 }

@@ -108,8 +108,9 @@ func newWrappingWrapCommand(c *cli.Env) *cobra.Command {
 		}
 		var data wire.WrapRequest
 		if json.Unmarshal(text, &data) != nil || data == nil { // the decoder's message could quote a secret
-			cause := cmp.Or(savedtext.DescribeJSONError(text), savedtext.DescribeDuplicateName(text), "it is another kind of value")
-			return cli.UsageError(cli.InputName(args[0])+" does not hold a JSON object: "+cause, `an example: {"password": "…"}`)
+			cause := cmp.Or(savedtext.DescribeJSONError(text), savedtext.DescribeDuplicateName(text),
+				"the top-level value isn't an object")
+			return cli.UsageError(cli.InputName(args[0])+" doesn't contain a JSON object: "+cause, `an example: {"password": "…"}`)
 		}
 		cl, err := c.Connect()
 		if err != nil {
@@ -186,7 +187,8 @@ uses the most. Requires the sudo capability.`,
 			rows = append(rows, cli.Row{o.ID, o.Name, o.Responses, o.Bytes, cmp.Or(o.TokenAccessor, "-"), o.TokenBytes})
 		}
 		if all.Omitted > 0 {
-			c.Note(fmt.Sprintf("%d smaller owners are not listed; all owners hold %d of %d bytes", all.Omitted, all.Bytes, all.MaxBytes))
+			c.Note(fmt.Sprintf("%d owners that use less storage aren't shown; in total, "+
+				"%d of %d bytes are in use", all.Omitted, all.Bytes, all.MaxBytes))
 		}
 		return c.Print(all, cli.Columns(rows...))
 	})
@@ -227,10 +229,11 @@ func connectWithWrappingToken(ctx context.Context, c *cli.Env) (*client.Client, 
 func withWrappingHints(err error) error {
 	switch {
 	case errors.Is(err, client.ErrCreationPath):
-		return cli.WithHints(err, "the token was not used; somebody may have replaced it on its way")
+		return cli.WithHints(err, "the token wasn't unwrapped, because someone may have replaced it in transit")
 	case isGone(err):
 		return cli.WithHints(err,
-			"it was mistyped, has expired or was used, or belongs to a server other than "+cli.AddressInUse(),
+			"the wrapping token may be mistyped, expired, already used, or from a server other than "+
+				cli.AddressInUse(),
 			"if it should still be valid, someone else may have unwrapped it, so ask the sender to revoke the secret inside")
 	}
 	return err

@@ -88,7 +88,7 @@ func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 		for _, op := range benchOps() {
 			names = append(names, op.name)
 		}
-		wrong = fmt.Sprintf("unknown operation %q, want one of %s", name, strings.Join(names, ", "))
+		wrong = fmt.Sprintf("unknown operation %q; use one of %s", name, strings.Join(names, ", "))
 	case op.takes&takesKey != 0 && o.key == "":
 		wrong = "--key is missing"
 	case op.takes&takesToken != 0 && (o.token.issuer == "" || o.token.profile == ""):
@@ -96,17 +96,17 @@ func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 	case o.mount == "":
 		wrong = "--mount is empty"
 	case op.unsupportedFlag(cmd) != "":
-		wrong = name + " takes no --" + op.unsupportedFlag(cmd)
+		wrong = "the " + name + " operation doesn't accept --" + op.unsupportedFlag(cmd)
 	case o.duration <= 0 || o.duration > maxBenchDuration:
-		wrong = fmt.Sprintf("--duration is up to %v, not %v", maxBenchDuration, o.duration)
+		wrong = fmt.Sprintf("--duration must be positive and at most %v, not %v", maxBenchDuration, o.duration)
 	case o.concurrency < 1 || o.concurrency > maxBenchConcurrency:
-		wrong = fmt.Sprintf("--concurrency is 1 to %d, not %d", maxBenchConcurrency, o.concurrency)
+		wrong = fmt.Sprintf("--concurrency must be 1 to %d, not %d", maxBenchConcurrency, o.concurrency)
 	case o.batch < 0 || o.batch > wire.MaxBatch:
-		wrong = fmt.Sprintf("--batch is up to %d, not %d", wire.MaxBatch, o.batch)
+		wrong = fmt.Sprintf("--batch must be 0 to %d, not %d", wire.MaxBatch, o.batch)
 	case o.size < 0 || o.size > cli.MaxInput/2/max(o.batch, 1):
-		wrong = fmt.Sprintf("--size is up to %d with this --batch, not %d", cli.MaxInput/2/max(o.batch, 1), o.size)
+		wrong = fmt.Sprintf("--size must be 0 to %d with this --batch, not %d", cli.MaxInput/2/max(o.batch, 1), o.size)
 	case o.rate != 0 && !(o.rate >= minBenchRate && o.rate <= maxBenchRate): // the negated range check also catches NaN
-		wrong = fmt.Sprintf("--rate is %v to %d, or 0 for none, not %v", minBenchRate, maxBenchRate, o.rate)
+		wrong = fmt.Sprintf("--rate must be %v to %d, or 0 for no limit, not %v", minBenchRate, maxBenchRate, o.rate)
 	}
 	if wrong != "" {
 		return op, cli.Usage(cmd, wrong)
@@ -178,12 +178,12 @@ func (b *benchReport) failure(first error, note func(string)) error {
 		return nil
 	}
 	if b.Operations > 0 {
-		note(fmt.Sprintf("most operations failed, %d of %d; the first with:", b.ErrorCount, b.ErrorCount+b.Operations))
+		note(fmt.Sprintf("%d of %d operations failed; the first error was:", b.ErrorCount, b.ErrorCount+b.Operations))
 	}
 	return first
 }
 
-var errNothingMeasured = errors.New("no operation ended in time: give a longer --duration")
+var errNothingMeasured = errors.New("no operation finished in time; use a longer --duration")
 
 // benchClient returns a client that connects as a program's does, but reports a failure instead of
 // waiting to try again. It keeps up to one connection per worker and reads the token only once.

@@ -72,7 +72,7 @@ type benchWork struct {
 }
 
 // errWrongAnswer aborts a run, since timings of incorrect responses are meaningless.
-var errWrongAnswer = errors.New("the server's answer is wrong")
+var errWrongAnswer = errors.New("the server returned an incorrect result")
 
 // itemFailed is the error of one item in an otherwise successful batch response.
 type itemFailed struct{ wire.ItemError }
@@ -117,7 +117,7 @@ func benchKeyRead(_ context.Context, t *benchTarget) (benchWork, error) {
 	return benchWork{do: func(ctx context.Context) ([]string, error) {
 		key, err := t.keys.ReadKey(ctx, t.key)
 		if err == nil && key.Name != t.key {
-			err = fmt.Errorf("%w: it is about another key", errWrongAnswer)
+			err = fmt.Errorf("%w: the response describes a different key", errWrongAnswer)
 		}
 		return nil, err
 	}}, nil
@@ -127,7 +127,7 @@ func benchTokenLookup(_ context.Context, t *benchTarget) (benchWork, error) {
 	return benchWork{do: func(ctx context.Context) ([]string, error) {
 		token, err := t.client.Token().LookupSelf(ctx)
 		if err == nil && token.Accessor == "" {
-			err = fmt.Errorf("%w: there is no accessor in it", errWrongAnswer)
+			err = fmt.Errorf("%w: the response has no accessor", errWrongAnswer)
 		}
 		return nil, err
 	}}, nil

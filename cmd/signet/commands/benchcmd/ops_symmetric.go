@@ -54,7 +54,7 @@ func (t *benchTarget) verifyHMACs(ctx context.Context, macs []string) error {
 			return err
 		}
 		if !valid {
-			return fmt.Errorf("%w: the hmac is not valid", errWrongAnswer)
+			return fmt.Errorf("%w: the HMAC is not valid", errWrongAnswer)
 		}
 	}
 	return nil
@@ -76,7 +76,7 @@ func benchHash(_ context.Context, t *benchTarget) (benchWork, error) {
 	return benchWork{do: func(ctx context.Context) ([]string, error) {
 		got, err := t.keys.Hash(ctx, wire.HashRequest{Input: wire.BytesOf(t.inputs[0]), Format: wire.FormatHex})
 		if err == nil && got != want {
-			err = fmt.Errorf("%w: it is not the SHA-256 of the input", errWrongAnswer)
+			err = fmt.Errorf("%w: the hash is not the SHA-256 of the input", errWrongAnswer)
 		}
 		return nil, err
 	}}, nil

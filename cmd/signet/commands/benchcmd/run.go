@@ -15,7 +15,7 @@ import (
 // to verify the results, the run calls warn a single time.
 func newBenchRun(work benchWork, o benchOptions, warn func(string)) *loadgen.Run {
 	warnUnchecked := sync.OnceFunc(func() {
-		warn("the answers are not checked: the token may not verify or decrypt with this key")
+		warn("the results aren't checked, because your token isn't allowed to verify or decrypt them")
 	})
 	cfg := loadgen.Config{
 		Workers: o.concurrency, Duration: o.duration, Grace: 5 * time.Second,

@@ -21,7 +21,7 @@ func explainArguments(ctx context.Context, j client.JWT, args []string, err erro
 	case errors.Is(err, client.ErrBadName) && strings.Contains(args[0], "://"):
 		return cli.WithHints(err, "give the issuer's name, not its URL; see both with: signet issuer list --detail")
 	case errors.Is(err, client.ErrBadName) && strings.Contains(err.Error(), "/"):
-		return cli.WithHints(err, "give each name as an argument of its own, without a path or a slash")
+		return cli.WithHints(err, "pass each name as a separate argument, without slashes")
 	case errors.As(err, &refused) && refused.Field == "issuer" && // the name exists, but it belongs to a foreign issuer
 		slices.Contains([]wire.Code{wire.NotFound, wire.IssuerNotFound, wire.ProfileNotFound}, refused.Code):
 		return cli.WithHints(err, "see its settings with: signet issuer foreign read "+cli.Printable(args[0]))

@@ -51,7 +51,7 @@ the risk that anyone who steals its tokens can use them.`,
 		}
 		given.Profiles, given.GrantTypes = splitWords(given.Profiles), splitWords(given.GrantTypes)
 		if given.DPoPBound.Value && *unbound {
-			return cli.Usage(cmd, "--dpop and --allow-unbound-tokens contradict each other")
+			return cli.Usage(cmd, "use either --dpop or --allow-unbound-tokens, not both")
 		}
 		cli.SetIfChanged(*unbound, &given.DPoPBound, wire.BoolOf(false))
 		req, err := flags.ReadFile(func() (wire.OAuthClientData, error) { return j.ReadClient(ctx, args[0], args[1]) })
@@ -65,7 +65,10 @@ the risk that anyone who steals its tokens can use them.`,
 		case slices.ContainsFunc(req.RedirectURIs, nextURI.MatchString):
 			return cli.UsageError("--redirect-uri takes one URI, but was given a list", "repeat --redirect-uri for each URI; percent-encode a URI that is part of another")
 		case req.AuthMethod == wire.AuthNone && !*unbound && !req.DPoPBound.Value:
-			return cli.UsageError("whoever steals the tokens of a client without a secret can use them", "bind them to the client's key with --dpop, or accept that with --allow-unbound-tokens")
+			return cli.UsageError("a public client needs DPoP, "+
+				"because otherwise anyone who steals its tokens can use them",
+				"add --dpop to bind the tokens to the client's key, "+
+					"or accept the risk with --allow-unbound-tokens")
 		}
 		if err := confirm.Ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
 			return err

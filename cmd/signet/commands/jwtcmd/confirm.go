@@ -30,7 +30,8 @@ func profileEffect(ctx context.Context, j client.JWT, issuer, name string, p wir
 func clientEffect(ctx context.Context, j client.JWT, issuer, name string, next wire.OAuthClient) string {
 	old, err := j.ReadClient(ctx, issuer, name)
 	if fields := next.Replaces(old); err == nil && fields != nil {
-		return "this replaces the whole client, which drops or changes what it has in " + strings.Join(fields, ", ")
+		return "this replaces all of the client's settings, and removes or changes values in " +
+			strings.Join(fields, ", ")
 	}
 	return ""
 }
@@ -61,6 +62,7 @@ func rotationEffect(subject string, i wire.IssuerData) string {
 	if signs < 0 {
 		return ""
 	}
-	return subject + " replaces the imported key " + cli.Printable(i.Versions[signs].KID) + " with a generated one, and it can then never sign again; " +
-		"whoever has it on record, and does not fetch the published keys, will refuse the new tokens"
+	return subject + " replaces the imported key " + cli.Printable(i.Versions[signs].KID) + " with a generated one, " +
+		"and the imported key can never sign again; " +
+		"verifiers that don't fetch the JWKS will reject the new tokens"
 }

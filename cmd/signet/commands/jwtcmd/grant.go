@@ -103,7 +103,9 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 		if err != nil {
 			return err
 		}
-		return c.PrintOnce(out, consentTable(out), "run the command again; signet grant list shows the lost login, and signet jwt revoke --family ends it")
+		return c.PrintOnce(out, consentTable(out),
+			"run the command again; then find the lost login with signet grant list, "+
+				"and revoke it with signet jwt revoke --family")
 	})
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-const refreshAgainHint = "run the command again at once with the same refresh token, to get the same successor"
+const refreshAgainHint = "run the command again immediately with the same refresh token, " +
+	"which returns the same new refresh token"
 
 func newGrantRefreshCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
@@ -102,7 +103,9 @@ func readRefreshToken(ctx context.Context, c *cli.Env) (client.Secret, error) {
 	}
 	switch found := savedtext.GrantTokens(text); {
 	case len(found) == 0:
-		return client.Secret{}, cli.UsageError("there is no refresh token in the input", "it begins with "+refreshPrefix+", and only a client with the grant type refresh_token gets one")
+		return client.Secret{}, cli.UsageError("there is no refresh token in the input",
+			"a refresh token starts with "+refreshPrefix+", "+
+				"and only a client with the refresh_token grant type gets one")
 	case len(found) > 1:
 		// Guessing is not safe: all but the newest would end the login.
 		return client.Secret{}, cli.UsageError("there is more than one refresh token or code in the input", "pipe in only the newest refresh token")

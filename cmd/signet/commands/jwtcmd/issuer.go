@@ -116,11 +116,13 @@ Next, define the content of the tokens with "signet profile write NAME PROFILE".
 		if req.Issuer.Value == "" && !req.Outbound.Value && !cmd.Flags().Changed("issuer") && from.file == "" {
 			if url := defaultIssuerURL(ctx, c, name); url != "" {
 				req.Issuer = wire.StringOf(url)
-				c.Note("the issuer's URL is " + cli.Printable(url) + ", permanently; --issuer sets another")
+				c.Note("the issuer's URL is " + cli.Printable(url) + ", and can't be changed later; " +
+					"to choose a new issuer's URL, use --issuer")
 			}
 		}
 		if req.Issuer.Value == "" && !req.Outbound.Value {
-			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing: the URL that tokens name as their iss")
+			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing; "+
+				"set it to the URL for the tokens' iss claim")
 		}
 		if err := refuseEmpty(cmd, "issuer"); err != nil { // tokens would lack iss, permanently
 			return wire.IssuerData{}, err
@@ -133,7 +135,8 @@ Next, define the content of the tokens with "signet profile write NAME PROFILE".
 			noteIssuerImported(c, issuer, from.file)
 		}
 		if err == nil && issuer.Revision > 1 {
-			c.Note("warning: the issuer " + cli.Printable(name) + " existed already, and was given these settings; 'signet issuer config' is meant for that")
+			c.Note("warning: the issuer " + cli.Printable(name) + " already existed, " +
+				"so its settings were updated; to change settings, use 'signet issuer config'")
 		}
 		return issuer, err
 	})

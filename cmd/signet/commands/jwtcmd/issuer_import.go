@@ -27,7 +27,8 @@ func noteIssuerImported(c *cli.Env, issuer wire.IssuerData, file string) {
 	if issuer.Outbound {
 		check = "the partner accepts a token"
 	}
-	c.Note("the key is imported; check that " + check + ", and then destroy " + cli.Printable(file) + ", and its copies and backups")
+	c.Note("the key is imported; before you delete " + cli.Printable(file) + ", check that " + check + ", " +
+		"and save a backup with: signet operator snapshot save FILE")
 }
 
 // importFlags are the flags for importing an issuer's key.

@@ -16,7 +16,7 @@ func listIssuerDetails(ctx context.Context, c *cli.Env, j client.JWT) error {
 		return err
 	}
 	head := cli.Row{"NAME", "ISSUER", "ALG", "LATEST", "SIGNS", "ROTATES EVERY"}
-	return cli.PrintDetails(c, list, "they need the read capability on jwt/issuers/NAME", head, func(i wire.IssuerData) cli.Row {
+	return cli.PrintDetails(c, list, "you need the read capability on jwt/issuers/NAME", head, func(i wire.IssuerData) cli.Row {
 		var signs any = i.ActiveVersion
 		if i.ActiveVersion == 0 {
 			signs = "none"

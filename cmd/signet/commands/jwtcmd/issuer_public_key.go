@@ -50,7 +50,7 @@ lifetime, use "signet issuer set-version".`,
 		case version == 0:
 			version, err = chooseVersion(ctx, c, j, args[0], *next)
 		case *next:
-			err = cli.Usage(cmd, "either --version or --next")
+			err = cli.Usage(cmd, "use either --version or --next, not both")
 		}
 		if err != nil {
 			return err
@@ -87,13 +87,16 @@ func chooseVersion(ctx context.Context, c *cli.Env, j client.JWT, name string, n
 	}
 	switch {
 	case next && waits == 0:
-		return 0, cli.WithHints(errors.New("no version waits to sign"), "make one with: signet issuer rotate "+cli.Printable(name))
+		return 0, cli.WithHints(errors.New("the issuer has no pending key version"), "create one with: signet issuer rotate "+
+			cli.Printable(name))
 	case next:
 		return waits, nil
 	case issuer.ActiveVersion == 0:
-		return 0, cli.WithHints(errors.New("no version signs"), "choose one with --version or --next; see them with: signet issuer read "+cli.Printable(name))
+		return 0, cli.WithHints(errors.New("the issuer has no signing key version"),
+			"choose a version with --version or --next; see the versions with: signet issuer read "+
+				cli.Printable(name))
 	case waits != 0:
-		c.Note(fmt.Sprintf("this is version %d, which signs; --next prints version %d, which waits", issuer.ActiveVersion, waits))
+		c.Note(fmt.Sprintf("this is the signing version, %d; use --next to print the pending version, %d", issuer.ActiveVersion, waits))
 	}
 	return issuer.ActiveVersion, nil
 }
@@ -102,7 +105,8 @@ func chooseVersion(ctx context.Context, c *cli.Env, j client.JWT, name string, n
 func publicKeyText(key wire.IssuerKeyData, form string) (string, error) {
 	spki, _ := pem.Decode([]byte(key.PublicKey))
 	if spki == nil {
-		return "", errors.New("the version has no public key: it is a shared secret, or destroyed")
+		return "", errors.New("this key version has no public key, " +
+			"because it is a shared secret or was destroyed")
 	}
 	switch form {
 	case "base64":
@@ -124,7 +128,8 @@ func publicKeyText(key wire.IssuerKeyData, form string) (string, error) {
 		return base64.RawURLEncoding.EncodeToString(point), err
 	case "certificate":
 		if key.Certificate == "" {
-			return "", cli.WithHints(errors.New("the version has no certificate"), "make one with --self-sign, or store one with: signet issuer set-version NAME --certificate FILE")
+			return "", cli.WithHints(errors.New("the version has no certificate"),
+				"add a certificate with: signet issuer set-version NAME --certificate FILE (or --self-sign)")
 		}
 		return key.Certificate, nil
 	}

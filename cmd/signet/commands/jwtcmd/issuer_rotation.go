@@ -207,9 +207,10 @@ capability.` + kidHelp,
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		switch {
 		case *dry && *yes:
-			return cli.Usage(cmd, "either --dry-run or --yes")
+			return cli.Usage(cmd, "use either --dry-run or --yes, not both")
 		case !*dry && !*yes && !c.Interactive():
-			return cli.UsageError("this invalidates every token signed by the key, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
+			return cli.UsageError("this permanently invalidates every token signed by the key, "+
+				"so it needs confirmation, but stdin isn't a terminal", "confirm with --yes, or preview with --dry-run")
 		}
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		if !*dry && !*yes {

@@ -41,9 +41,10 @@ func issuerOfToken(ctx context.Context, cmd *cobra.Command, j client.JWT, token 
 		claims, err = jose.ParseClaims(t.Payload)
 	}
 	if err != nil || claims.Issuer == "" {
-		return "", cli.Usage(cmd, "ISSUER is missing, and the token has no iss that can be read here")
+		return "", cli.Usage(cmd, "ISSUER is missing, and the token has no readable iss claim to find it by")
 	}
-	const hint = "finding an issuer by iss needs list and read on jwt/issuers and jwt/foreign; or name it before the token"
+	const hint = "pass the issuer's name before the token; " +
+		"finding it by iss needs list and read on jwt/issuers and jwt/foreign"
 	own, err := j.ListIssuerDetails(ctx)
 	if err != nil {
 		return "", cli.WithHints(err, hint)
@@ -59,5 +60,6 @@ func issuerOfToken(ctx context.Context, cmd *cobra.Command, j client.JWT, token 
 			return name, nil
 		}
 	}
-	return "", cli.UsageError("no issuer that you may read has the iss "+cli.Printable(claims.Issuer), hint)
+	return "", cli.UsageError("none of the issuers that you can read matches the token's iss claim, "+
+		cli.Printable(claims.Issuer), hint)
 }

@@ -76,13 +76,13 @@ it, run "signet issuer public-key NAME --form certificate".`,
 		for _, name := range *reset {
 			to := map[string]*wire.String{"kid": &req.KID, "iss": &req.Issuer}[name]
 			if to == nil || f.Changed(name) {
-				return cli.Usage(cmd, "--clear takes kid or iss, and not one that is also set")
+				return cli.Usage(cmd, "--clear must be kid or iss, and you can't set and clear the same field")
 			}
 			to.Set = true
 		}
 		switch {
 		case *selfSign && *file != "":
-			return cli.Usage(cmd, "either --certificate or --self-sign")
+			return cli.Usage(cmd, "use either --certificate or --self-sign, not both")
 		case *selfSign:
 			req.SelfSign = &made
 		case made != wire.SelfSignedCertificate{}:
@@ -94,7 +94,7 @@ it, run "signet issuer public-key NAME --form certificate".`,
 			}
 			req.Certificate = wire.StringOf(text)
 		case req == wire.IssuerVersionRequest{}:
-			return cli.Usage(cmd, "give --kid, --iss, --certificate, --self-sign or --clear")
+			return cli.Usage(cmd, "pass at least one of --kid, --iss, --certificate, --self-sign, or --clear")
 		}
 		if version == 0 {
 			if version, err = versionInHand(ctx, j, args[0]); err != nil {
@@ -123,7 +123,7 @@ func versionInHand(ctx context.Context, j client.JWT, name string) (int, error) 
 		return issuer.Versions[at].Version, nil
 	}
 	if err == nil && issuer.ActiveVersion == 0 {
-		err = cli.WithHints(errors.New("no version waits or signs"), "name one with --version")
+		err = cli.WithHints(errors.New("the issuer has no pending or signing key version"), "choose a version with --version")
 	}
 	return issuer.ActiveVersion, err
 }

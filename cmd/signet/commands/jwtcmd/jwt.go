@@ -88,7 +88,8 @@ func readTokenText(c *cli.Env, args []string, at int) (token, text string, err e
 	return token, text, err
 }
 
-var errGrantTokenArgument = cli.UsageError("a refresh token or a code is not taken from the command line", "pipe it in")
+var errGrantTokenArgument = cli.UsageError("don't pass a refresh token or authorization code on the command line",
+	"pipe it to the command's stdin instead")
 
 // The labels of tokens in a response of the token endpoint or of jwt/grant, and in the CLI's tables.
 var (

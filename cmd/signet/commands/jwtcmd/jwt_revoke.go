@@ -51,7 +51,7 @@ or "signet grant refresh".` + UntrustedTokenHelp,
 			return err
 		}
 		if req.Family+req.SID != "" && req.Subject == "" {
-			return cli.Usage(cmd, "--sub is missing: --family and --sid name a login of that user")
+			return cli.Usage(cmd, "--sub is missing, and --family and --sid require it")
 		}
 		if err := checkEmptySelectors(ctx, c, cmd, j, args[0], &req); err != nil {
 			return err
@@ -105,7 +105,8 @@ func revokeInput(ctx context.Context, c *cli.Env, j client.JWT, args []string, r
 	refresh := savedtext.GrantTokens(text)
 	switch {
 	case len(refresh) > 1:
-		return out, cli.UsageError("there is more than one refresh token or code in the input", "revoke them one at a time, or all of a user's with --sub")
+		return out, cli.UsageError("there is more than one refresh token or code in the input",
+			"revoke them one at a time, or use --sub to revoke all of a user's tokens")
 	case len(refresh) == 0 || refresh[0] == token:
 		return j.Revoke(ctx, args[0], req)
 	}
@@ -122,7 +123,8 @@ func revokeInput(ctx context.Context, c *cli.Env, j client.JWT, args []string, r
 	case !results[0].Expired:
 		return results[0].JWTRevokeData, nil // this covers the access token too
 	case results[1].Error != "":
-		return out, errors.New("the login has ended already, but the access token was not revoked: " + results[1].Error)
+		return out, errors.New("the refresh token was already invalid, " +
+			"and the access token couldn't be revoked: " + results[1].Error)
 	}
 	return results[1].JWTRevokeData, nil
 }

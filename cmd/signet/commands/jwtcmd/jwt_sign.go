@@ -70,7 +70,7 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 	return onJWT(c, cli.Wrappable(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		f.subGiven = cmd.Flags().Changed("sub")
 		if flags.Changed("scope") && f.scopeList != nil {
-			return cli.Usage(cmd, "either --scope or --scope-item")
+			return cli.Usage(cmd, "use either --scope or --scope-item, not both")
 		}
 		req, err := f.request(c)
 		if err != nil {
@@ -102,7 +102,7 @@ func parseContext(c *cli.Env, pairs []string) (out map[string]string, err error)
 	for _, pair := range pairs {
 		name, value, ok := strings.Cut(pair, "=")
 		if !ok || name == "" {
-			return nil, cli.UsageError("--context is NAME=TEXT", "")
+			return nil, cli.UsageError("--context must have the form NAME=TEXT", "")
 		}
 		if out == nil {
 			out = map[string]string{}
@@ -126,10 +126,10 @@ func (f *claimFlags) claimsJSON(c *cli.Env) (jsontext.Value, error) {
 		}
 		raw = bytes.TrimSpace(raw)
 		if mistake := cmp.Or(savedtext.DescribeJSONError(raw), savedtext.DescribeDuplicateName(raw)); mistake != "" {
-			return nil, cli.UsageError(cli.InputName(f.file)+", "+mistake, "the claims are one JSON object")
+			return nil, cli.UsageError(cli.InputName(f.file)+", "+mistake, "write the claims as one JSON object")
 		}
 		if raw[0] != '{' {
-			return nil, cli.UsageError(cli.InputName(f.file)+" does not hold one JSON object", "")
+			return nil, cli.UsageError(cli.InputName(f.file)+" must contain exactly one JSON object", "")
 		}
 		out = bytes.TrimSpace(raw[:len(raw)-1])
 	}
@@ -160,7 +160,7 @@ func claimMember(claim string) ([]byte, error) {
 		name = strings.TrimSuffix(name, ":")
 	}
 	if !ok || name == "" {
-		return nil, cli.UsageError("--claim is NAME=TEXT, or NAME:=JSON", "")
+		return nil, cli.UsageError("--claim must have the form NAME=TEXT or NAME:=JSON", "")
 	}
 	member, err := jsontext.AppendQuote(nil, name)
 	if err != nil {
@@ -173,7 +173,8 @@ func claimMember(claim string) ([]byte, error) {
 			return nil, cli.UsageError(fmt.Sprintf("--claim %s is not UTF-8", cli.Printable(name)), "")
 		}
 	case !jsontext.Value(value).IsValid():
-		return nil, cli.UsageError(fmt.Sprintf("--claim %s:= is not followed by JSON", cli.Printable(name)), "text needs quotes there, or = in place of :=")
+		return nil, cli.UsageError(fmt.Sprintf("--claim %s:= is not followed by JSON", cli.Printable(name)),
+			"for a string, use = instead of :=, or put the value in JSON quotes")
 	default:
 		member = append(member, value...)
 	}

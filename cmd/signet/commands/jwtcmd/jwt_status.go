@@ -67,10 +67,12 @@ The exit code tells you where the token came from:
 func concludeStatus(c *cli.Env, issuer string, s wire.JWTStatus) error {
 	switch {
 	case s.Origin == wire.JWTOriginNeverIssued && s.Reason == wire.ReasonKeyCompromised:
-		c.Note("the key is marked as compromised already; make sure that verifiers have fetched the published keys since")
+		c.Note("the key is already marked as compromised; " +
+			"make sure that verifiers have fetched the JWKS since then")
 		return cli.ErrLeaked
 	case s.Origin == wire.JWTOriginNeverIssued:
-		c.Note("hint: withdraw the key at once, which also ends the tokens that it signed here: signet issuer compromise " + cli.Printable(issuer+" -- "+s.KID))
+		c.Note("hint: mark the key as compromised now, which also invalidates all tokens that it signed: " +
+			"signet issuer compromise " + cli.Printable(issuer+" -- "+s.KID))
 		return cli.ErrLeaked
 	case s.Origin == wire.JWTOriginIssued:
 		for _, e := range s.Events {

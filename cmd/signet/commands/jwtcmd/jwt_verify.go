@@ -52,7 +52,7 @@ key unless you pass --allow-bound.` + UntrustedTokenHelp,
 			if err != nil {
 				return err
 			}
-			c.Note("its iss is that of the issuer " + cli.Printable(issuer))
+			c.Note("using the issuer " + cli.Printable(issuer) + ", which matches the token's iss claim")
 			args = []string{issuer}
 		}
 		req.Token = wire.SecretOf(token)
@@ -90,7 +90,7 @@ func requirementFlags(c *cli.Env, cmd *cobra.Command, req *wire.JWTVerifyRequest
 	cmd.PreRun = func(*cobra.Command, []string) {
 		for _, name := range []string{"aud", "typ", "profile", "scope"} {
 			if givenEmpty(cmd, name) { // no error, since scripts pass optional requirements this way
-				c.Note("warning: --" + name + " is empty, so it requires nothing: " + emptyFlagHint)
+				c.Note("warning: --" + name + " is empty, so that check is skipped: " + emptyFlagHint)
 			}
 		}
 	}

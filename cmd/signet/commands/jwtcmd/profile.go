@@ -158,7 +158,7 @@ func (in *profileInput) read(ctx context.Context, j client.JWT, args []string) (
 	p.Scopes = append(p.Scopes, in.scopeItems...)
 	if in.noClaims {
 		if p.Claims.Allowed != nil {
-			return p, cli.Usage(in.cmd, "either --allow or --no-claims")
+			return p, cli.Usage(in.cmd, "use either --allow or --no-claims, not both")
 		}
 		p.Claims.Allowed = []string{}
 	}
@@ -176,13 +176,14 @@ func inLines(names []string) string {
 
 // readProfile reads a profile's settings from a file. args are the names of its issuer and itself.
 func readProfile(ctx context.Context, c *cli.Env, j client.JWT, args []string, file string) (wire.Profile, error) {
-	const hint = "see one with: signet profile read ISSUER NAME -o json"
+	const hint = "for an example of the format, run: signet profile read ISSUER NAME -o json"
 	document, err := cli.ReadDocument[readback.Profile](c, file, hint, func() (wire.ProfileData, error) { return j.ReadProfile(ctx, args[0], args[1]) })
 	if err != nil {
 		return wire.Profile{}, err
 	}
 	if document.Merge.Set || document.Clear != nil {
-		return wire.Profile{}, cli.UsageError(cli.InputName(file)+": merge and clear are not settings", "use signet profile update, and its --clear")
+		return wire.Profile{}, cli.UsageError(cli.InputName(file)+": merge and clear are not settings",
+			"to change or reset individual settings, use signet profile update")
 	}
 	p, err := document.Settings()
 	if err != nil {

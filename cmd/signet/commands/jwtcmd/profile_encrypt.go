@@ -37,7 +37,7 @@ func applyEncryptFlags(c *cli.Env, cmd *cobra.Command, e *encryptFlags, p *wire.
 		}
 		return nil
 	case e.to != "" && e.key != "":
-		return cli.Usage(cmd, "either --encrypt-to or --encrypt-key")
+		return cli.Usage(cmd, "use either --encrypt-to or --encrypt-key, not both")
 	case e.alg == "":
 		return cli.Usage(cmd, "--encrypt-alg is missing")
 	}
@@ -56,7 +56,8 @@ func applyEncryptFlags(c *cli.Env, cmd *cobra.Command, e *encryptFlags, p *wire.
 		}
 	}
 	if p.Encrypt.Recipient = jsontext.Value(content); !p.Encrypt.Recipient.IsValid() || p.Encrypt.Recipient.Kind() != '{' {
-		return cli.UsageError("--encrypt-to is not a JWK: want one JSON object with a public key", "")
+		return cli.UsageError("--encrypt-to is not a JWK; "+
+			"the file must contain one JSON object with a public key", "")
 	}
 	return nil
 }

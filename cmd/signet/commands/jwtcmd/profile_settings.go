@@ -95,7 +95,7 @@ func (f *forcedFlag) String() string { return "" }
 func (f *forcedFlag) Set(text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	if v := jsontext.Value(value); !ok || name == "" || !v.IsValid() {
-		return errors.New("want " + f.Type() + `, such as n=1 or tenant='"acme"'`)
+		return errors.New("must have the form " + f.Type() + `, such as n=1 or tenant='"acme"'`)
 	}
 	if f.values == nil {
 		f.values = map[string]jsontext.Value{}

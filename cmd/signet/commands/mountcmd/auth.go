@@ -37,7 +37,8 @@ or at the path in --mount. Requires the sudo capability.`,
 	settings := settingsFlags(cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if !slices.Contains(AuthTypes(), args[0]) {
-			return cli.UsageError("Signet has no auth method "+cli.Printable(args[0]), "one of: "+strings.Join(AuthTypes(), ", ")+"; a path goes into --mount")
+			return cli.UsageError("Signet has no auth method "+cli.Printable(args[0]),
+				"use one of "+strings.Join(AuthTypes(), ", ")+"; to choose the path, add --mount")
 		}
 		path := authPath(cmp.Or(*mount, args[0]))
 		if err := enable(ctx, m, path, args[0], settings()); err != nil {

@@ -26,7 +26,9 @@ deleted immediately.`,
 		"how long a transit engine can still be undeleted, such as 24h or 30d (default: 7d)")
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if grace.Set && grace.Value == 0 {
-			return cli.Usage(cmd, "a grace period of 0 destroys the keys at once: disable the mount, then run signet mount destroy")
+			return cli.Usage(cmd,
+				"--grace can't be 0; to destroy the keys immediately, "+
+					"disable the mount and then run signet mount destroy")
 		}
 		if !grace.Set {
 			return disable(ctx, c, m, args[0], m.Disable)
@@ -108,10 +110,13 @@ func newDestroyCommand(c *cli.Env) *cobra.Command {
 	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if !*yes && !c.Interactive() {
-			return cli.UsageError("this destroys keys permanently, and there is no terminal to confirm on", "confirm with: --yes")
+			return cli.UsageError("this destroys keys permanently, so it needs confirmation, "+
+				"but stdin isn't a terminal", "confirm with: --yes")
 		}
 		if !*yes {
-			if err := c.Confirm(ctx, "this destroys all keys of the engine "+cli.Printable(args[0])+", permanently", args[0]); err != nil {
+			if err := c.Confirm(ctx,
+				"this permanently destroys all keys of the engine "+cli.Printable(args[0])+", "+
+					"so data that they encrypted can't be decrypted again", args[0]); err != nil {
 				return err
 			}
 		}

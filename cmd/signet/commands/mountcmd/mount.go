@@ -98,7 +98,9 @@ requires the sudo capability.`,
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		switch path := strings.Trim(args[0], "/"); {
 		case typ != "" && strings.HasPrefix(path, "auth/") == (typ == "transit"):
-			return cli.Usage(cmd, "the path of an auth method begins with auth/, and that of a transit engine does not")
+			return cli.Usage(cmd,
+				"--type doesn't match the path: an auth method's path must start with auth/, "+
+					"and a transit engine's must not")
 		case typ == "" && slices.Contains([]string{"approle", "kv", "kv-v2", "pki", "userpass", "kubernetes", "oidc"}, path):
 			return cli.UsageError("the argument is a path, not a type: this would enable a transit engine at "+path+"/",
 				"transit is the only engine; for an auth method, see: signet auth enable --help")
@@ -126,7 +128,8 @@ func warnOfVaultType(c *cli.Env, path string) {
 		"rabbitmq radius saml ssh terraform totp transform userpass"
 	name, isAuth := strings.CutPrefix(path, "auth/")
 	if slices.Contains(strings.Fields(types), name) {
-		c.Note("warning: " + name + " is only the path: this is " + map[bool]string{true: "AppRole; --type chooses another method", false: "transit, the only engine that Signet has"}[isAuth])
+		c.Note("warning: " + name + " is only the mount's path; its type is " +
+			map[bool]string{true: "AppRole; --type chooses another method", false: "transit, the only engine that Signet has"}[isAuth])
 	}
 }
 
@@ -143,7 +146,7 @@ func newTuneCommand(c *cli.Env) *cobra.Command {
 
 func tune(ctx context.Context, c *cli.Env, cmd *cobra.Command, m client.Mounts, path string, s wire.MountSettings) error {
 	if !s.Description.Set && !s.TokenType.Set && !s.DefaultLeaseTTL.Set && !s.MaxLeaseTTL.Set && !s.ListingVisibility.Set {
-		return cli.Usage(cmd, "no setting is given")
+		return cli.Usage(cmd, "pass at least one setting to change")
 	}
 	if err := m.Tune(ctx, path, s); err != nil {
 		return err

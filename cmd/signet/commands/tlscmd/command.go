@@ -100,7 +100,8 @@ SPIFFE ID.`,
 		}
 		for _, host := range template.DNSNames {
 			if strings.HasPrefix(host, "*.") && strings.Count(host, ".") == 1 {
-				c.Note("warning: clients on OpenSSL ignore " + host + "; they want two labels after the wildcard, or each name")
+				c.Note("warning: OpenSSL clients ignore " + host + ", " +
+					"because a wildcard needs at least two labels after it; list each host name instead")
 			}
 		}
 		template.KeyUsage, template.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
@@ -113,7 +114,7 @@ SPIFFE ID.`,
 		}
 		if end := ca.cert.NotAfter; template.NotAfter.After(end) {
 			template.NotAfter = end
-			c.Note("warning: the lifetime is cut to that of the CA, which expires at " + cli.Cell(end))
+			c.Note("warning: the certificate's lifetime was shortened, because the CA expires at " + cli.Cell(end))
 		}
 		files, err := filesOf(*dir, args[0])
 		if err != nil {

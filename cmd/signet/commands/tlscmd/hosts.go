@@ -18,13 +18,13 @@ import (
 func setHosts(cert *x509.Certificate, name string, more []string, forClient bool) error {
 	const longestName = 64 // of a common name: RFC 5280, appendix A.1
 	if len(name) > longestName || strings.ContainsAny(name, "*,:") {
-		return cli.UsageError("NAME names the files, so it has at most 64 characters, and no '*', ',' or ':'", "give a short NAME, such as n1, and then the hosts")
+		return cli.UsageError("NAME is used as a file name, so it must have at most 64 characters, and no '*', ',', or ':'", "give a short NAME, such as n1, and then the hosts")
 	}
 	cert.Subject = pkix.Name{CommonName: name}
 	hosts := []string{name}
 	for _, list := range more {
 		if strings.TrimSpace(list) == "" {
-			return cli.UsageError("a HOST is empty", "is a shell variable not set?")
+			return cli.UsageError("a HOST is empty", "check for an unset shell variable")
 		}
 		hosts = append(hosts, wire.ParseList(list)...)
 	}
@@ -42,12 +42,13 @@ func setHosts(cert *x509.Certificate, name string, more []string, forClient bool
 		ip, notIP := netip.ParseAddr(strings.Trim(host, "[]"))
 		switch ip = ip.Unmap().WithZone(""); {
 		case ip.IsUnspecified():
-			return cli.UsageError(given+" is an address to listen on, and nobody connects to it", "give the addresses that clients and other nodes use")
+			return cli.UsageError(given+" is a listen address, so clients can't connect to it", "give the addresses that clients and other nodes use")
 		case notIP != nil && (len(host) > 253 || !dnsName.MatchString(host)):
 			if strings.Contains(given, "@") {
 				given = "a HOST with '@'" // it may be a URL with a password
 			}
-			return cli.UsageError(cli.Printable(given)+" is no DNS name or IP address", "write it without scheme, port or path, and an international name in its xn-- form")
+			return cli.UsageError(cli.Printable(given)+" isn't a valid DNS name or IP address",
+				"omit the scheme, port, and path, and write an internationalized name in its xn-- form")
 		case notIP == nil && !slices.Contains(hostsOf(cert), ip.String()):
 			cert.IPAddresses = append(cert.IPAddresses, ip.AsSlice())
 		case notIP != nil && !slices.Contains(cert.DNSNames, host):

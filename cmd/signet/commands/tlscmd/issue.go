@@ -33,7 +33,8 @@ func filesOf(dir, name string) (pairFiles, error) {
 // newTemplate returns a certificate that is valid for ttl, and since an hour ago, for clocks that are behind.
 func newTemplate(ttl time.Duration) (*x509.Certificate, error) {
 	if ttl < time.Hour {
-		return nil, cli.UsageError("--ttl is less than an hour", "a number alone is seconds; write days as 365d")
+		return nil, cli.UsageError("--ttl must be at least one hour",
+			"a number without a unit means seconds; for days, write 365d")
 	}
 	now := time.Now().UTC().Truncate(time.Second)
 	return &x509.Certificate{NotBefore: now.Add(-time.Hour), NotAfter: now.Add(ttl), BasicConstraintsValid: true}, nil
@@ -52,7 +53,8 @@ func readCA(c *cli.Env, dir string) (*authority, error) {
 	}
 	var loaded tls.Config
 	if err := savedtext.AddKeyPair(&loaded, files.CertFile, files.KeyFile); errors.Is(err, fs.ErrNotExist) {
-		return nil, cli.UsageError("no CA: "+err.Error(), "name its directory with --ca-dir, or make one with: signet tls ca")
+		return nil, cli.UsageError("can't read the CA: "+err.Error(),
+			"pass the CA's directory with --ca-dir, or create a CA with: signet tls ca")
 	} else if err != nil {
 		return nil, fmt.Errorf("%s with %s: %w", files.CertFile, files.KeyFile, err)
 	}
@@ -103,7 +105,7 @@ func issue(c *cli.Env, files pairFiles, template *x509.Certificate, ca *authorit
 func createPEM(c *cli.Env, to cli.Output, label string, der []byte) error {
 	err := c.WriteOutput(to, func(w io.Writer) error { return pem.Encode(w, &pem.Block{Type: label, Bytes: der}) })
 	if cli.IsUsage(err) { // the file exists
-		return cli.UsageError(err.Error(), "no file is overwritten: choose another --dir")
+		return cli.UsageError(err.Error(), "choose another --dir, because this command doesn't overwrite files")
 	}
 	return err
 }
