@@ -8,6 +8,7 @@ import (
 )
 
 // ReadPEM returns the text of a file that has a PEM block with the given label, and no private key.
+// For the label PUBLIC KEY, it also accepts an OpenSSH public key, which it converts.
 func (c *Env) ReadPEM(name, label, hint string) (string, error) {
 	raw, err := c.ReadInput(name, MaxInput)
 	if err != nil {
@@ -36,8 +37,10 @@ func CheckPEM(raw []byte, name, label, hint string) (string, error) {
 		return "", UsageError(InputName(name)+" contains a certificate request, not a certificate", hint)
 	case label == "CERTIFICATE" && bytes.Contains(text, []byte("BEGIN PKCS7-----")):
 		return "", UsageError(InputName(name)+" contains a PKCS #7 bundle, not PEM certificates", "convert it with: openssl pkcs7 -print_certs -in FILE")
-	case label == "PUBLIC KEY" && (bytes.HasPrefix(text, []byte("ssh-")) || bytes.HasPrefix(text, []byte("ecdsa-sha2-"))):
-		return "", UsageError(InputName(name)+" holds an OpenSSH public key", "convert it with: ssh-keygen -e -m PKCS8 -f FILE")
+	case label == "PUBLIC KEY" && sshPublicKey.Match(text):
+		return sshPublicKeyAsPEM(text, name)
+	case label == "PUBLIC KEY" && bytes.Contains(text, []byte("BEGIN SSH2 PUBLIC KEY")):
+		return "", UsageError(InputName(name)+" is in the SSH2 format", "convert it with: ssh-keygen -i -f FILE")
 	case err != nil || !bytes.Contains(text, []byte(label+"-----")):
 		return "", UsageError(InputName(name)+" has no "+label+" in PEM format", hint)
 	}
