@@ -136,7 +136,7 @@ func runBench(ctx context.Context, c *cli.Env, op benchOp, o benchOptions) error
 	}
 	defer cl.Close()
 	report := benchReport{Operation: op.name, Address: cli.AddressInUse(), Concurrency: o.concurrency, Rate: o.rate}
-	target := benchTarget{client: cl, keys: cl.Transit(o.mount), key: o.key, sign: o.sign}
+	target := benchTarget{client: cl, keys: cl.Transit(o.mount), mount: o.mount, key: o.key, sign: o.sign}
 	if op.takes&takesMount != 0 {
 		report.Mount, report.Key = o.mount, o.key
 	}
@@ -155,6 +155,11 @@ func runBench(ctx context.Context, c *cli.Env, op benchOp, o benchOptions) error
 	if err != nil {
 		return err
 	}
+	if work.check != nil && isDenied(ctx, cl, work.checkPath) {
+		c.Note("warning: " + uncheckedWarning)
+		work.check = nil
+	}
+
 	run := newBenchRun(work, o, func(text string) { c.Note("warning: " + text) })
 	progress, wipe := progressTo(c.Stderr, run)
 	run.OnProgress = progress

@@ -135,7 +135,7 @@ func TestBenchWarnsOnceIfVerifyIsDenied(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	var n, warnings atomic.Int64
+	var n, checks, warnings atomic.Int64
 	r := newBenchRun(benchWork{
 		do: func(context.Context) ([]string, error) {
 			if n.Add(1) > 20 {
@@ -143,10 +143,16 @@ func TestBenchWarnsOnceIfVerifyIsDenied(t *testing.T) {
 			}
 			return nil, nil
 		},
-		check: func(context.Context, []string) error { return &client.Error{Status: 403} },
+		check: func(context.Context, []string) error {
+			checks.Add(1)
+			return &client.Error{Status: 403}
+		},
 	}, benchOptions{duration: time.Hour, concurrency: 4}, func(string) { warnings.Add(1) })
 	if err := r.Execute(ctx); err != nil || warnings.Load() != 1 || r.Failed.Load() != 0 {
 		t.Errorf("%v, %d warnings, %d errors", err, warnings.Load(), r.Failed.Load())
+	}
+	if got := checks.Load(); got != 1 {
+		t.Errorf("%d checks were denied, want 1", got)
 	}
 }
 

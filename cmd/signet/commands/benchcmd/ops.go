@@ -56,6 +56,7 @@ func benchOps() []benchOp {
 type benchTarget struct {
 	client *client.Client
 	keys   client.Transit
+	mount  string
 	key    string
 	sign   wire.SignOptions
 	inputs [][]byte // random input data, one slice per batch item
@@ -64,11 +65,18 @@ type benchTarget struct {
 	items  int // number of JWTs in each batch request; 0 means no batching
 }
 
+// path returns the API path of an operation on the key.
+func (t *benchTarget) path(operation string) string {
+	return strings.Trim(t.mount, "/") + "/" + operation + "/" + t.key
+}
+
 // benchWork is a prepared operation. Each worker calls do() repeatedly and verifies its first
 // answer with check(). Operations that verify their own answers leave the check field nil.
 type benchWork struct {
 	do    func(ctx context.Context) (answer []string, err error)
 	check func(ctx context.Context, answer []string) error
+
+	checkPath string // the API path on which check needs the update capability
 }
 
 // errWrongAnswer aborts a run, since timings of incorrect responses are meaningless.
@@ -96,7 +104,7 @@ func randomInputs(n, size int) [][]byte {
 }
 
 func benchSign(_ context.Context, t *benchTarget) (benchWork, error) {
-	return benchWork{do: t.signAll, check: t.verifyAll}, nil
+	return benchWork{do: t.signAll, check: t.verifyAll, checkPath: t.path("verify")}, nil
 }
 
 func benchVerify(ctx context.Context, t *benchTarget) (benchWork, error) {
@@ -105,7 +113,7 @@ func benchVerify(ctx context.Context, t *benchTarget) (benchWork, error) {
 }
 
 func benchEncrypt(_ context.Context, t *benchTarget) (benchWork, error) {
-	return benchWork{do: t.encryptAll, check: t.decryptAll}, nil
+	return benchWork{do: t.encryptAll, check: t.decryptAll, checkPath: t.path("decrypt")}, nil
 }
 
 func benchDecrypt(ctx context.Context, t *benchTarget) (benchWork, error) {

@@ -36,7 +36,7 @@ func (b *benchToken) input() wire.JWTSignInput {
 }
 
 func benchJWTSign(_ context.Context, t *benchTarget) (benchWork, error) {
-	return benchWork{do: t.issueAll, check: t.checkTokens}, nil
+	return benchWork{do: t.issueAll, check: t.checkTokens, checkPath: "jwt/verify/" + t.token.issuer}, nil
 }
 
 // benchJWTVerify prepares an operation that repeatedly verifies the same tokens. It replaces the

@@ -12,8 +12,9 @@ import (
 func benchRewrap(ctx context.Context, t *benchTarget) (benchWork, error) {
 	ciphertexts, err := t.encryptAll(ctx)
 	return benchWork{
-		do:    func(ctx context.Context) ([]string, error) { return t.rewrapAll(ctx, ciphertexts) },
-		check: t.decryptAll,
+		do:        func(ctx context.Context) ([]string, error) { return t.rewrapAll(ctx, ciphertexts) },
+		check:     t.decryptAll,
+		checkPath: t.path("decrypt"),
 	}, err
 }
 
@@ -31,7 +32,7 @@ func (t *benchTarget) rewrapAll(ctx context.Context, ciphertexts []string) ([]st
 }
 
 func benchHMAC(_ context.Context, t *benchTarget) (benchWork, error) {
-	return benchWork{do: t.hmacAll, check: t.verifyHMACs}, nil
+	return benchWork{do: t.hmacAll, check: t.verifyHMACs, checkPath: t.path("verify")}, nil
 }
 
 func (t *benchTarget) hmacAll(ctx context.Context) ([]string, error) {
