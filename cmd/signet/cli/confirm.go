@@ -2,8 +2,14 @@ package cli
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // Confirmer lets a person stop a command that would widen, replace or lose something. Scripts are never
@@ -29,4 +35,30 @@ func (q *Confirmer) Ask(ctx context.Context, word string, effect func() string) 
 		return q.c.Confirm(ctx, text, word)
 	}
 	return nil
+}
+
+// Askf is like Ask, for an action that always needs confirmation.
+func (q *Confirmer) Askf(ctx context.Context, word, format string, args ...any) error {
+	return q.Ask(ctx, word, func() string { return Printable(fmt.Sprintf(format, args...)) })
+}
+
+// AskToDelete has a person confirm that an object is deleted. loss says what else is lost. readErr is the result of
+// reading the object: if it doesn't exist, there is nothing to confirm.
+func (q *Confirmer) AskToDelete(ctx context.Context, kind, name, loss string, readErr error) error {
+	if errors.Is(readErr, client.ErrNotFound) {
+		return nil
+	}
+	return q.Askf(ctx, name, "this permanently deletes the %s %q; %s", kind, name, loss)
+}
+
+// AskIfGraceIsShort has a person confirm a deletion that leaves less than the default seven days to undo it. loss
+// names what is destroyed afterward.
+func (q *Confirmer) AskIfGraceIsShort(ctx context.Context, word string, grace wire.Duration, loss string) error {
+	switch {
+	case !grace.Set || grace.Value >= 7*24*time.Hour:
+		return nil
+	case grace.Value == 0:
+		return q.Askf(ctx, word, "this immediately and permanently destroys %s", loss)
+	}
+	return q.Askf(ctx, word, "after only %v, this permanently destroys %s", grace.Value, loss)
 }

@@ -11,7 +11,7 @@ import (
 // address, or if the client tries every address for this API path.
 func firstNodeHints(path string) []string {
 	nodes := client.FromEnvironment().Addresses
-	if len(nodes) < 2 || !concernsOneNode(path) {
+	if len(nodes) < 2 || !ConcernsOneNode(path) {
 		return nil
 	}
 	return []string{
@@ -20,8 +20,8 @@ func firstNodeHints(path string) []string {
 	}
 }
 
-// concernsOneNode reports whether the client sends requests for path to its first address only.
-func concernsOneNode(path string) bool {
+// ConcernsOneNode reports whether the client sends requests for path to its first address only.
+func ConcernsOneNode(path string) bool {
 	switch path {
 	case "sys/init", "sys/seal", "sys/unseal", "sys/seal-status", "sys/verify-share", "sys/migrate-seal",
 		"sys/audit-rotate", "sys/health", "sys/leader", "sys/metrics", "sys/storage/raft/join":

@@ -40,5 +40,5 @@ func (c *Env) PrintDeleted(name, kind string, readErr error) error {
 	if errors.Is(readErr, client.ErrNotFound) {
 		return c.Print(map[string]string{"missing": name}, Line("there was no "+kind+" named "+Printable(name)))
 	}
-	return c.Print(map[string]string{"deleted": name}, Line("deleted: "+Printable(name)))
+	return c.Print(map[string]string{"deleted": name}, Outcome("deleted: "+Printable(name), "deleted the %s %q", kind, name))
 }

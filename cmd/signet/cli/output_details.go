@@ -27,6 +27,9 @@ func PrintDetails[T any](c *Env, list wire.DetailedList[T], why string, head Row
 	if missing > 0 {
 		c.Note(fmt.Sprintf("details are missing for %d of %d entries: %s", missing, len(list.Keys), why))
 	}
+	if c.ForPerson() && len(list.KeyInfo) == 0 {
+		return c.PrintList(list.Keys, Summary{Plural: "entries"})
+	}
 	return c.Print(list, func(w io.Writer) error {
 		if len(list.Keys) == 0 {
 			return nil

@@ -95,6 +95,12 @@ var terminalText = map[place]map[string]string{
 		"waiting for its vote":                     "catching up",
 		"none: all was as in the backup":           "none (the cluster already matched the backup)",
 
+		"it is not valid yet: look at nbf, and at the clocks": "it isn't valid yet; check its nbf claim and the clocks",
+		"it has expired, or is older than asked for":          "it has expired, or is older than --max-age",
+		"it was revoked, or its subject or client was":        "the token, its subject, or its client was revoked",
+		"its iss is not this issuer":                          "its iss claim doesn't match this issuer",
+		"in no checkpoint":                                    "not covered by a checkpoint",
+
 		"none: the key is a shared secret, and this server alone verifies": "none (the key is a shared secret)",
 		"by a restore: it accepts no token until it is written again":      "by a restore (write it again to accept tokens)",
 

@@ -67,10 +67,11 @@ func synonymCommand(cmd *cobra.Command, word string) string {
 		candidates []string // subcommand names; the first one that cmd has is suggested
 	}{
 		{[]string{"ls", "dir"}, []string{"list"}},
-		{[]string{"get", "show", "cat", "describe", "info", "view"}, []string{"read", "lookup"}},
-		{[]string{"new", "add", "make", "generate", "gen"}, []string{"create", "write"}},
-		{[]string{"set", "put", "update", "edit"}, []string{"write", "config"}},
-		{[]string{"rm", "remove", "del", "erase", "destroy"}, []string{"delete", "revoke"}},
+		{[]string{"read", "lookup", "get", "show", "cat", "describe", "info", "view"}, []string{"read", "lookup"}},
+		{[]string{"create", "new", "add", "make", "generate", "gen"}, []string{"create", "write", "enable", "save"}},
+		{[]string{"set", "put", "update", "edit", "config", "tune"}, []string{"update", "write", "config", "tune"}},
+		{[]string{"write"}, []string{"create"}},
+		{[]string{"rm", "remove", "delete", "del", "erase", "destroy"}, []string{"delete", "revoke", "disable"}},
 	} {
 		if !slices.Contains(synonym.words, word) {
 			continue

@@ -19,6 +19,8 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 			return "to call an API path, run: signet api METHOD PATH; for the matching command, see " +
 				commandForPath(strings.Trim(args[i], "/")) + " --help; " + useVaultCommand
 		}
+	case "backup", "backups", "operator backup":
+		return "save a backup with: signet operator snapshot save FILE"
 	case "secrets":
 		return is + "mount, with enable, list, tune, move and disable"
 	case "auth move":

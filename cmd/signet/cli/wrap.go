@@ -52,6 +52,7 @@ func (c *Env) PrintWrapInfo(info *wire.WrapInfo) error {
 	if info.WrappedAccessor != "" {
 		rows = append(rows, Row{"wrapped accessor", info.WrappedAccessor})
 	}
+	c.Announce("created a wrapping token, which can be unwrapped once")
 	return c.PrintOnce(info, Columns(rows...),
 		"the wrapping token is lost and will expire; run the command again to get a new one")
 }

@@ -40,7 +40,7 @@ Their settings have the same names as in the API. For examples, run "signet expo
 
 With --prune, the built-in mount and auth methods are reset to their defaults if
 the files have no block for them. Settings that are stricter than the default
-are kept.
+are kept, and the command warns about the others.
 
 With --dry-run, the command exits with 7 if the cluster differs from the files.`,
 		Example: `  signet export >setup.hcl
@@ -79,7 +79,7 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 		if err != nil {
 			return err
 		}
-		if err := c.Print(planAsJSON(plan), func(w io.Writer) error { return writePlan(w, plan) }); err != nil || len(plan) == 0 {
+		if err := c.Print(planAsJSON(plan), func(w io.Writer) error { return writePlan(w, plan, c.ToTerminal()) }); err != nil || len(plan) == 0 {
 			return err
 		}
 		if dryRun {
@@ -93,7 +93,7 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 				"because apply needs confirmation and isn't running interactively",
 				"add --yes to apply these changes, or --dry-run to preview them")
 		} else if !yes {
-			if err := c.Confirm(ctx, "this changes the cluster at "+cli.AddressInUse(), "yes"); err != nil {
+			if err := c.Confirm(ctx, planEffect(plan), "yes"); err != nil {
 				return err
 			}
 		}
@@ -105,6 +105,15 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 		c.Note("applied")
 		return nil
 	})
+}
+
+// planEffect returns the warning that a person must confirm.
+func planEffect(plan []*change) string {
+	effect := "this changes the cluster at " + cli.AddressInUse()
+	if slices.ContainsFunc(plan, func(ch *change) bool { return ch.remove }) {
+		effect += `, and permanently deletes each object that is marked with "-" above`
+	}
+	return effect
 }
 
 func newExportCommand(c *cli.Env) *cobra.Command {

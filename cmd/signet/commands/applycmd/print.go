@@ -150,7 +150,7 @@ var consequences = map[string]string{
 }
 
 // writePlan prints the changes. Those that may widen access are marked with an exclamation mark.
-func writePlan(w io.Writer, plan []*change) error {
+func writePlan(w io.Writer, plan []*change, terminal bool) error {
 	var out bytes.Buffer
 	count := map[string]int{}
 	mark := func(widens bool, text string) string {
@@ -202,7 +202,16 @@ func writePlan(w io.Writer, plan []*change) error {
 	} else {
 		fmt.Fprintf(&out, "\n%d to create, %d to change, %d to remove; %d may widen access\n", count["create"], count["change"], count["remove"], count["widen"])
 	}
-	_, err := w.Write(out.Bytes())
+
+	text := out.String()
+	if terminal { // scripts keep the original wording
+		text = strings.NewReplacer(
+			"a restore has closed it, and this opens it again", "a restore disabled it, and this enables it again",
+			"the cluster is what the files say", "the cluster matches the files",
+			", and its logins end", ", so nobody can log in with it",
+		).Replace(text)
+	}
+	_, err := io.WriteString(w, text)
 	return err
 }
 

@@ -100,6 +100,8 @@ func (r *reader) reset(old *object) []*change {
 		}
 	}
 	if ch := (&change{object: o, old: old, reset: true}); ch.compare() {
+		r.env.Note(fmt.Sprintf("warning: %s is not in the files, so --prune resets its %s; "+
+			"to keep the current settings, copy its block from: signet export", o, strings.Join(ch.names, ", ")))
 		return []*change{ch}
 	}
 	return nil

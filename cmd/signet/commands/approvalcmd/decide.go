@@ -23,6 +23,7 @@ func onDecision(
 		if err != nil {
 			return err
 		}
+		c.Announce("recorded your decision; the request %s is %s", t.id, request.State)
 		return c.Print(request, cli.Columns(requestRows(request, nil)...))
 	})
 }
@@ -94,7 +95,12 @@ func newDenyCommand(c *cli.Env) *cobra.Command {
 the key's approvers. Signatures that were already made stay valid.`,
 		Example: "  signet approval deny release 5f0c2e9a41d7b836 --comment 'wrong branch'",
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
+		const loss = "this permanently denies the request %s; any approvals that it has are lost"
+		if err := confirm.Askf(ctx, "yes", loss, t.id); err != nil {
+			return wire.Approval{}, err
+		}
 		return t.DenyApproval(ctx, t.key, t.id, comment)
 	})
 }
@@ -105,7 +111,12 @@ func newCancelCommand(c *cli.Env) *cobra.Command {
 		Long: `Closes a request, so that nothing more can be signed under it. To cancel someone
 else's request, you need the sudo capability.`,
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
+		const loss = "this permanently cancels the request %s; any approvals that it has are lost"
+		if err := confirm.Askf(ctx, "yes", loss, t.id); err != nil {
+			return wire.Approval{}, err
+		}
 		return t.CancelApproval(ctx, t.key, t.id, comment)
 	})
 }

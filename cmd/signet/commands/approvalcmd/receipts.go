@@ -44,7 +44,7 @@ are the requester. It doesn't require access to the audit log.`,
 				return err
 			}
 		}
-		return reportMissingReceipts(c, result)
+		return t.reportMissingReceipts(ctx, c, result)
 	})
 }
 
@@ -66,7 +66,7 @@ func writeReceipts(c *cli.Env, path string, result wire.ApprovalReceipts) error 
 	return c.WriteOutput(cli.Output{Path: path, Public: true, Replace: true}, write)
 }
 
-func reportMissingReceipts(c *cli.Env, result wire.ApprovalReceipts) error {
+func (t target) reportMissingReceipts(ctx context.Context, c *cli.Env, result wire.ApprovalReceipts) error {
 	if result.Incomplete {
 		for _, digest := range result.Missing {
 			c.Note("INCOMPLETE: there is no receipt for " + cli.Printable(digest))
@@ -78,11 +78,29 @@ func reportMissingReceipts(c *cli.Env, result wire.ApprovalReceipts) error {
 	}
 
 	if len(result.Receipts) == 0 {
-		return cli.WithHints(errors.New("nothing has been signed under this request"),
-			"fetch the receipts after signing")
+		return cli.WithHints(errors.New("nothing has been signed under this request"), t.noReceiptsHint(ctx))
 	}
 	for _, digest := range result.Missing {
 		c.Note("warning: " + cli.Printable(digest) + " hasn't been signed under this request")
 	}
 	return nil
+}
+
+// noReceiptsHint says whether a request without receipts can still get any, and what to do next.
+func (t target) noReceiptsHint(ctx context.Context) string {
+	key := cli.KeyPath{Mount: t.mount, Name: t.key}
+	others := "look for the request that was used with: signet approval list " + key.Args()
+
+	request, err := t.ReadApproval(ctx, t.key, t.id)
+	switch {
+	case err != nil:
+		return others
+	case request.Rule != nil || request.RemoveRule:
+		return "this request is for a change to the rule, and only signatures have receipts; " + others
+	case request.State == wire.ApprovalPending:
+		return "the request is still waiting for approval; check it with: signet approval read " + key.Args(t.id)
+	case request.State == wire.ApprovalApproved:
+		return "the request is approved, so the requester can now run: signet sign " + key.Args("FILE")
+	}
+	return "the request is " + request.State + ", so it will never have receipts; " + others
 }

@@ -45,6 +45,7 @@ func onRequest(
 			w.cancel(ctx, err)
 			return err
 		}
+		c.Announce("requested approval for the key %q", t.key)
 		return c.Print(w.requests[0], cli.Columns(requestRows(w.requests[0], nil)...))
 	})
 }

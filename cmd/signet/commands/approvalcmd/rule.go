@@ -96,6 +96,7 @@ func onRuleWrite(c *cli.Env, cmd *cobra.Command, write ruleWriter) *cobra.Comman
 		if err != nil {
 			return err
 		}
+		c.Announce("saved the approval rule of the key %q", t.key)
 		return t.printRule(c, rule)
 	})
 }

@@ -15,6 +15,7 @@ func newApplicationCommand(c *cli.Env) *cobra.Command {
 	type calls = store[wire.ApplicationRequest, wire.ApplicationData]
 	applications := object[wire.ApplicationRequest, wire.ApplicationData]{
 		c: c, noun: "application",
+		loss: "all of its tokens are revoked",
 		store: func(cl *client.Client, _ *cobra.Command) calls {
 			a := cl.Application()
 			return calls{a.Write, a.Read, a.List, a.Delete}
@@ -81,9 +82,11 @@ func newApplicationListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if *detail {
-			return listApplicationDetails(ctx, c, cl)
+		details := func() error { return listApplicationDetails(ctx, c, cl) }
+		if done, err := c.PrintDetailsIfWanted(*detail, details); done {
+			return err
 		}
+
 		names, err := cl.Application().List(ctx)
 		if err != nil {
 			return err
@@ -111,7 +114,8 @@ callers receive.`,
 		if err := cl.Application().Block(ctx, args[0], *reason); err != nil {
 			return err
 		}
-		return c.Print(map[string]string{"blocked": args[0]}, cli.Line("blocked: "+cli.Printable(args[0])))
+		return c.Print(map[string]string{"blocked": args[0]},
+			cli.Outcome("blocked: "+cli.Printable(args[0]), "blocked the application %q", args[0]))
 	})
 }
 
@@ -126,6 +130,7 @@ func newApplicationUnblockCommand(c *cli.Env) *cobra.Command {
 		if err := cl.Application().Unblock(ctx, args[0]); err != nil {
 			return err
 		}
-		return c.Print(map[string]string{"unblocked": args[0]}, cli.Line("unblocked: "+cli.Printable(args[0])))
+		return c.Print(map[string]string{"unblocked": args[0]},
+			cli.Outcome("unblocked: "+cli.Printable(args[0]), "unblocked the application %q", args[0]))
 	})
 }

@@ -14,6 +14,8 @@ func newAppRoleCommand(c *cli.Env) *cobra.Command {
 	type calls = store[wire.AppRoleRequest, wire.AppRoleData]
 	roles := object[wire.AppRoleRequest, wire.AppRoleData]{
 		c: c, noun: "role",
+		loss:    "its role ID and secret IDs are lost, and its tokens can't be renewed",
+		columns: []string{"application", "policy", "ttl"},
 		store: func(cl *client.Client, cmd *cobra.Command) calls {
 			a := appRoleOf(cmd, cl)
 			return calls{a.WriteRole, a.ReadRole, a.ListRoles, a.DeleteRole}
@@ -90,6 +92,7 @@ the old one stops working.`,
 			if err := appRoleOf(cmd, cl).WriteRoleID(ctx, args[0], *id); err != nil {
 				return err
 			}
+			c.Announce("changed the role ID of the role %q", args[0])
 		}
 		got, err := appRoleOf(cmd, cl).RoleID(ctx, args[0])
 		if err != nil {

@@ -49,6 +49,7 @@ func newSecretIDCreateCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		c.Announce("created a secret ID for the role %q; save it now, because it can't be shown again", args[0])
 		return c.PrintOnce(made, cli.Columns(
 			cli.Row{"secret id", made.SecretID.Reveal()}, cli.Row{"accessor", made.Accessor},
 			cli.Row{"uses", useLimit(made.NumUses)}, cli.Row{"lifetime", cli.Seconds(made.TTL, "does not expire")},
@@ -68,7 +69,16 @@ func newSecretIDListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.PrintNamesOf("role", args[0], accessors, func() error {
+
+		summary := cli.Summary{
+			Plural:  "secret IDs",
+			Columns: []string{"accessor", "created", "expires", "uses left"},
+			Read: func(accessor string) ([]cli.Row, error) {
+				d, err := appRoleOf(cmd, cl).LookupSecretID(ctx, args[0], accessor)
+				return secretIDRows(d), err
+			},
+		}
+		return c.PrintNamesOf("role", args[0], accessors, summary, func() error {
 			_, err := appRoleOf(cmd, cl).ReadRole(ctx, args[0])
 			return err
 		})
@@ -86,11 +96,20 @@ func newSecretIDLookupCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(d, cli.Columns(
-			cli.Row{"accessor", d.Accessor}, cli.Row{"uses left", useLimit(d.NumUses)}, cli.Row{"created", d.CreationTime}, cli.Row{"expires", orNever(d.ExpirationTime)},
-			cli.Row{"metadata", metaText(d.Metadata)}, cli.Row{"logins from", d.CIDRList}, cli.Row{"tokens bound to", d.TokenBoundCIDRs},
-		))
+		return c.Print(d, cli.Columns(secretIDRows(d)...))
 	})
+}
+
+func secretIDRows(d wire.SecretIDData) []cli.Row {
+	return []cli.Row{
+		{"accessor", d.Accessor},
+		{"uses left", useLimit(d.NumUses)},
+		{"created", d.CreationTime},
+		{"expires", orNever(d.ExpirationTime)},
+		{"metadata", metaText(d.Metadata)},
+		{"logins from", d.CIDRList},
+		{"tokens bound to", d.TokenBoundCIDRs},
+	}
 }
 
 func orNever(at time.Time) any {
@@ -105,11 +124,18 @@ func newSecretIDDestroyCommand(c *cli.Env) *cobra.Command {
 		Long: `Destroys a secret ID, so that it can no longer be used to log in. Tokens from
 earlier logins stay valid. The command also succeeds if the secret ID no longer
 exists.`}
+	confirm := cli.NewConfirmer(c, cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
 			return err
 		}
+
+		const loss = "this permanently destroys a secret ID of the role %q; clients that use it can't log in again"
+		if err := confirm.Askf(ctx, args[0], loss, args[0]); err != nil {
+			return err
+		}
+
 		if err := appRoleOf(cmd, cl).DestroySecretID(ctx, args[0], args[1]); isGone(err) {
 			c.Note("warning: nothing was destroyed, " +
 				"because no secret ID with this accessor was found for the role " + cli.Printable(args[0]))
@@ -117,6 +143,7 @@ exists.`}
 		} else if err != nil {
 			return err
 		}
-		return c.Print(map[string]string{"destroyed": args[1]}, cli.Line("destroyed: "+cli.Printable(args[1])))
+		return c.Print(map[string]string{"destroyed": args[1]},
+			cli.Outcome("destroyed: "+cli.Printable(args[1]), "destroyed the secret ID with the accessor %s", args[1]))
 	})
 }

@@ -50,7 +50,15 @@ func (m method[CR, CD, RR, RD]) command(c *cli.Env) *cobra.Command {
 			read:  func(ctx context.Context, _ string) (CD, error) { return api.ReadConfig(ctx) },
 		}
 	}
-	roles := object[RR, RD]{c: c, noun: "role", overlay: m.role, ignored: []string{"closed"}, onMount: true}
+	roles := object[RR, RD]{
+		c:       c,
+		noun:    "role",
+		loss:    "nobody can log in with it, and its tokens can't be renewed",
+		columns: []string{"application", "policy", "ttl"},
+		overlay: m.role,
+		ignored: []string{"closed"},
+		onMount: true,
+	}
 	roles.store = func(cl *client.Client, cmd *cobra.Command) store[RR, RD] {
 		api := m.api(cl, mountOf(cmd))
 		return store[RR, RD]{api.WriteRole, api.ReadRole, api.ListRoles, api.DeleteRole}
@@ -137,7 +145,8 @@ you omit are reset to their defaults.`,
 		if lost := droppedSettings(old, req); readErr == nil && lost != nil {
 			config.c.Note("warning: a write replaces all settings, so these are no longer set: " + strings.Join(lost, ", "))
 		}
-		return printWritten(config.c, "config")
+		return config.c.Print(map[string]string{"written": "config"},
+			cli.Outcome("written: config", "saved the settings of auth/%s", mountOf(cmd)))
 	})
 }
 
@@ -212,7 +221,12 @@ func isBinding(f settings.Field) bool {
 
 func newCRLCommand(c *cli.Env) *cobra.Command {
 	type calls = store[wire.CRLRequest, wire.CRLData]
-	crls := object[wire.CRLRequest, wire.CRLData]{c: c, noun: "revocation list", onMount: true}
+	crls := object[wire.CRLRequest, wire.CRLData]{
+		c:       c,
+		noun:    "revocation list",
+		loss:    "the certificates that it revokes can log in again",
+		onMount: true,
+	}
 	crls.store = func(cl *client.Client, cmd *cobra.Command) calls {
 		api := cl.CertAuth(mountOf(cmd))
 		return calls{api.WriteCRL, api.ReadCRL, api.ListCRLs, api.DeleteCRL}
@@ -231,7 +245,7 @@ download CRLs, so run this command again whenever the CA issues a new one.`,
 			if err != nil {
 				return err
 			}
-			return printWritten(c, name)
+			return printWritten(c, crls.noun, name)
 		}),
 		crls.action(named("read NAME", "print the revoked serial numbers, in decimal", ""), func(ctx context.Context, s calls, name string) error {
 			crl, err := s.read(ctx, name)

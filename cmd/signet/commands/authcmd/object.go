@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -24,6 +23,8 @@ type store[Request, Data any] struct {
 type object[Request, Data any] struct {
 	c       *cli.Env
 	noun    string
+	loss    string   // what a deletion causes
+	columns []string // labels of the settings that a list shows at a terminal
 	overlay []cli.Setting
 	store   func(*client.Client, *cobra.Command) store[Request, Data]
 	ignored []string // read-only fields that a file may have
@@ -60,12 +61,13 @@ func (o object[R, D]) write(cmd *cobra.Command, group string, prepare func(conte
 		if err != nil {
 			return err
 		}
-		return printWritten(o.c, name)
+		return printWritten(o.c, o.noun, name)
 	})
 }
 
-func printWritten(c *cli.Env, name string) error {
-	return c.Print(map[string]string{"written": name}, cli.Line("written: "+cli.Printable(name)))
+func printWritten(c *cli.Env, noun, name string) error {
+	line := cli.Outcome("written: "+cli.Printable(name), "saved the %s %q", noun, name)
+	return c.Print(map[string]string{"written": name}, line)
 }
 
 // read sets up the read command. If nameLabel isn't empty, the table starts with the object's name under that label.
@@ -90,13 +92,27 @@ func (o object[R, D]) list() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return o.c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+
+		summary := cli.Summary{Plural: o.noun + "s"}
+		if o.columns != nil {
+			summary.Columns = append([]string{"name"}, o.columns...)
+			summary.Read = func(name string) ([]cli.Row, error) {
+				data, err := s.read(ctx, name)
+				return cli.SettingRows[R](o.c, data, o.overlay), err
+			}
+		}
+		return o.c.PrintList(names, summary)
 	})
 }
 
 func (o object[R, D]) delete(cmd *cobra.Command) *cobra.Command {
+	confirm := cli.NewConfirmer(o.c, cmd)
 	return o.action(cmd, func(ctx context.Context, s store[R, D], name string) error {
 		_, readErr := s.read(ctx, name)
+		if err := confirm.AskToDelete(ctx, o.noun, name, o.loss, readErr); err != nil {
+			return err
+		}
+
 		if err := s.delete(ctx, name); err != nil {
 			return err
 		}

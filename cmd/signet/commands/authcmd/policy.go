@@ -41,7 +41,7 @@ same syntax as in Vault.`,
 		if err := cl.Sys().WritePolicy(ctx, args[0], string(hclfile.Pasted(text))); err != nil {
 			return err
 		}
-		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))
+		return printWritten(c, "policy", args[0])
 	})
 }
 
@@ -82,12 +82,18 @@ func newPolicyListCommand(c *cli.Env) *cobra.Command {
 func newPolicyDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete NAME", Short: "delete a policy", Args: cli.ExactArgs("NAME"),
 		Long: "Deletes a policy. Tokens that have it lose its permissions immediately."}
+	confirm := cli.NewConfirmer(c, cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
 			return err
 		}
 		_, readErr := cl.Sys().ReadPolicy(ctx, args[0])
+		const loss = "tokens that have it lose its permissions immediately"
+		if err := confirm.AskToDelete(ctx, "policy", args[0], loss, readErr); err != nil {
+			return err
+		}
+
 		if err := cl.Sys().DeletePolicy(ctx, args[0]); err != nil {
 			return err
 		}

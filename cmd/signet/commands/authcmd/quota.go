@@ -15,6 +15,8 @@ import (
 func newQuotaCommand(c *cli.Env) *cobra.Command {
 	quotas := quotaObject{
 		c: c, noun: "rate limit",
+		loss:    "it stops limiting requests immediately",
+		columns: []string{"path", "rate", "interval", "per"},
 		store: func(cl *client.Client, _ *cobra.Command) quotaStore {
 			return quotaStore{cl.Sys().WriteQuotaRequest, cl.Sys().ReadQuota, cl.Sys().ListQuotas, cl.Sys().DeleteQuota}
 		},

@@ -80,18 +80,22 @@ func newTokenListCommand(c *cli.Env) *cobra.Command {
 		Use: "list", Short: "list the accessors of all tokens", Args: cli.ExactArgs(),
 		Long: `Lists the accessors of all tokens. You can use an accessor to look up, renew, or
 revoke a token, but not to authenticate. Requires list and sudo on
-auth/token/accessors. --detail also requires update on
-auth/token/lookup-accessor.`,
+auth/token/accessors.
+
+At a terminal, the list also shows each token's role and details, if you have
+update on auth/token/lookup-accessor. In a script, use --detail to get them.`,
 	}
-	detail := cmd.Flags().Bool("detail", false, "show each token's name, application, policies, and expiration time")
+	detail := cmd.Flags().Bool("detail", false, "show each token's name, application, policies, expiration time, and role")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
 		if err != nil {
 			return err
 		}
-		if *detail {
-			return listTokenDetails(ctx, c, cl)
+		details := func() error { return listTokenDetails(ctx, c, cl) }
+		if done, err := c.PrintDetailsIfWanted(*detail, details); done {
+			return err
 		}
+
 		accessors, err := cl.Token().Accessors(ctx)
 		if err != nil {
 			return err
@@ -131,6 +135,7 @@ read the token from a hidden prompt or stdin.`,
 		if err != nil {
 			return err
 		}
+		c.Announce("renewed the token")
 		return printRenewed(c, auth)
 	})
 }

@@ -34,6 +34,7 @@ one can log in again.`,
 	path := cli.AddNonEmptyFlag(cmd, "path", "revoke all tokens that were issued at or below this `path`")
 	cli.Single(cmd, "path")
 	keep := cmd.Flags().Bool("keep-children", false, "don't revoke the token's child tokens (only with -)")
+	confirm := cli.NewConfirmer(c, cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if chosen := countTrue(w.stdin, *w.accessor != "", *self, *path != ""); chosen != 1 {
 			return cli.Usage(cmd, "select the token with exactly one of -, --accessor, --self, or --path")
@@ -46,13 +47,29 @@ one can log in again.`,
 			return err
 		}
 		if *path != "" {
+			const loss = "this permanently revokes all tokens that were issued at or below %q, and their child tokens"
+			if err := confirm.Askf(ctx, "yes", loss, *path); err != nil {
+				return err
+			}
+
 			n, err := cl.Token().RevokePath(ctx, *path)
 			if err != nil {
 				return err
 			}
 			return c.Print(wire.RevokedTokens{Tokens: n}, cli.Line(fmt.Sprint("service tokens revoked: ", n)))
 		}
-		if err := revoke(ctx, c, cl, w, *keep); isGone(err) {
+
+		var token client.Secret
+		if w.stdin {
+			if token, err = c.ReadSecret(ctx, "token"); err != nil {
+				return err
+			}
+		}
+		if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", revokedTokens(w, *keep)); err != nil {
+			return err
+		}
+
+		if err := revoke(ctx, cl, w, token, *keep); isGone(err) {
 			c.Note("warning: nothing was revoked: the token has expired, was revoked, or was mistyped")
 			*missed = true
 		} else if err != nil {
@@ -61,7 +78,7 @@ one can log in again.`,
 		if *missed {
 			return c.Print(map[string]bool{"revoked": false}, cli.Line("there was no such token"))
 		}
-		return c.Print(map[string]bool{"revoked": true}, cli.Line("revoked"))
+		return c.Print(map[string]bool{"revoked": true}, cli.Outcome("revoked", "revoked %s", revokedTokens(w, *keep)))
 	})
 }
 
@@ -79,18 +96,26 @@ func connectToRevoke(c *cli.Env) (_ *client.Client, missed *bool, _ error) {
 	return cl, missed, err
 }
 
-func revoke(ctx context.Context, c *cli.Env, cl *client.Client, w *tokenSelector, keepChildren bool) error {
+// revokedTokens describes what revoke revokes.
+func revokedTokens(w *tokenSelector, keepChildren bool) string {
+	switch {
+	case *w.accessor != "":
+		return "the token with this accessor and all of its child tokens"
+	case !w.stdin:
+		return "your current token and all of its child tokens"
+	case keepChildren:
+		return "the token, but not its child tokens"
+	}
+	return "the token and all of its child tokens"
+}
+
+func revoke(ctx context.Context, cl *client.Client, w *tokenSelector, token client.Secret, keepChildren bool) error {
 	switch {
 	case *w.accessor != "":
 		return cl.Token().RevokeAccessor(ctx, *w.accessor)
 	case !w.stdin:
 		return cl.Token().RevokeSelf(ctx)
-	}
-	token, err := c.ReadSecret(ctx, "token")
-	if err != nil {
-		return err
-	}
-	if keepChildren {
+	case keepChildren:
 		return cl.Token().RevokeOrphan(ctx, token)
 	}
 	return cl.Token().Revoke(ctx, token)

@@ -15,6 +15,8 @@ func newTokenRoleCommand(c *cli.Env) *cobra.Command {
 	type calls = store[wire.TokenRoleRequest, wire.TokenRoleData]
 	roles := object[wire.TokenRoleRequest, wire.TokenRoleData]{
 		c: c, noun: "token role",
+		loss:    "no more tokens can be created with it",
+		columns: []string{"allowed policy", "allowed policy glob", "token type", "ttl"},
 		store: func(cl *client.Client, _ *cobra.Command) calls {
 			t := cl.Token()
 			return calls{t.WriteRole, t.ReadRole, t.ListRoles, t.DeleteRole}

@@ -18,6 +18,7 @@ func printAuth(c *cli.Env, auth *wire.Auth) error {
 	if auth.TokenType == wire.BatchToken {
 		lost = "create another token; the lost batch token isn't stored, so it needs no cleanup"
 	}
+	c.Announce("created a token; save it now, because it can't be shown again")
 	return c.PrintOnce(auth, cli.Columns(append([]cli.Row{{"token", auth.ClientToken.Reveal()}}, authRows(auth)...)...), lost)
 }
 

@@ -201,11 +201,18 @@ func newWrappingRevokeOwnerCommand(c *cli.Env) *cobra.Command {
 "signet wrapping owners". The wrapped responses are lost, even if a recipient is
 still waiting for one. Requires the sudo capability.`,
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, missed, err := connectToRevoke(c)
 		if err != nil {
 			return err
 		}
+
+		const loss = "this permanently revokes all wrapping tokens of the owner %s; the wrapped responses are lost"
+		if err := confirm.Askf(ctx, "yes", loss, args[0]); err != nil {
+			return err
+		}
+
 		if err := cl.Wrapping().RevokeOwner(ctx, args[0]); err != nil {
 			return err
 		}

@@ -77,6 +77,7 @@ the risk that anyone who steals its tokens can use them.`,
 		if err != nil {
 			return err
 		}
+		c.Announce("saved the client %q of the issuer %q", args[1], args[0])
 		return c.Print(out, clientTable(c, out))
 	})
 }
@@ -99,7 +100,16 @@ func newClientListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printNamesOfIssuer(ctx, c, j, args[0], names)
+
+		summary := cli.Summary{
+			Plural:  "clients",
+			Columns: []string{"name", "grant type", "profile", "auth method"},
+			Read: func(name string) ([]cli.Row, error) {
+				d, err := j.ReadClient(ctx, args[0], name)
+				return cli.SettingRows[wire.OAuthClient](c, d, clientOverlay(d)), err
+			},
+		}
+		return printNamesOfIssuer(ctx, c, j, args[0], names, summary)
 	})
 }
 
@@ -110,8 +120,14 @@ func newClientDeleteCommand(c *cli.Env) *cobra.Command {
 undone. The client's access tokens stay valid until they expire. To revoke them
 too, run "signet jwt revoke ISSUER --client-id NAME".`,
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadClient(ctx, args[0], args[1])
+		const loss = "all of its grants and refresh tokens are lost, so its users must log in again"
+		if err := confirm.AskToDelete(ctx, "client", args[1], loss, readErr); err != nil {
+			return err
+		}
+
 		if err := j.DeleteClient(ctx, args[0], args[1]); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package jwtcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -65,4 +66,44 @@ func rotationEffect(subject string, i wire.IssuerData) string {
 	return subject + " replaces the imported key " + cli.Printable(i.Versions[signs].KID) + " with a generated one, " +
 		"and the imported key can never sign again; " +
 		"verifiers that don't fetch the JWKS will reject the new tokens"
+}
+
+// stateEffect describes a change to a key version's state, if it can't be undone.
+func stateEffect(ctx context.Context, j client.JWT, issuer, kid, state string) string {
+	key := fmt.Sprintf("the key %q of the issuer %q", kid, issuer)
+	switch strings.ToLower(strings.TrimSpace(state)) {
+	case string(wire.StateDestroyed):
+		return "this permanently destroys " + key + "; Signet can never sign or verify with it again"
+	case string(wire.StateRetired):
+		old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer is asked
+		wasRetired := func(v wire.IssuerVersion) bool { return v.KID == kid && !v.RetirementTime.IsZero() }
+		if !slices.ContainsFunc(old.Versions, wasRetired) {
+			return "this permanently retires " + key + "; it can never sign again"
+		}
+	}
+	return ""
+}
+
+// revokedBy describes what a request revokes.
+func revokedBy(req wire.JWTRevokeRequest) string {
+	var tokens string
+	switch {
+	case req.JTI != "":
+		return fmt.Sprintf("the token with the jti %q", req.JTI)
+	case req.Family != "" || req.SID != "":
+		return fmt.Sprintf("the selected login of %q, and the user's access tokens for that client", req.Subject)
+	case req.Subject != "" && req.ClientID != "":
+		return fmt.Sprintf("any grant of %q to the client %q, with all of its tokens", req.Subject, req.ClientID)
+	case req.Subject != "":
+		tokens = fmt.Sprintf("all tokens of the subject %q", req.Subject)
+	case req.ClientID != "":
+		tokens = fmt.Sprintf("all tokens of the client %q", req.ClientID)
+	default:
+		return "the token"
+	}
+
+	if req.IssuedBefore.Set {
+		tokens += " that were issued before the given time"
+	}
+	return tokens
 }

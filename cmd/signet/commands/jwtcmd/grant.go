@@ -103,6 +103,7 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 		if err != nil {
 			return err
 		}
+		c.Announce("logged %q in to the client %q", req.Subject, req.ClientID)
 		return c.PrintOnce(out, consentTable(out),
 			"run the command again; then find the lost login with signet grant list, "+
 				"and revoke it with signet jwt revoke --family")
@@ -202,6 +203,7 @@ next refresh. Existing access tokens keep their content until they expire.`,
 		if err != nil {
 			return err
 		}
+		c.Announce("replaced the grant of %q to the client %q", req.Subject, req.ClientID)
 		return c.Print(out, grantsTable(out))
 	})
 }
@@ -216,14 +218,22 @@ login, or all logins of a user or a client, use "signet jwt revoke".`,
 	}
 	var req wire.JWTRevokeRequest
 	addGrantFlags(cmd, &req.Subject, &req.ClientID)
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		// Either flag alone would revoke far more: every token of the user, or of the client.
 		if err := requireFlags(cmd, "sub", "client-id"); err != nil {
 			return err
 		}
+		if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", revokedBy(req)); err != nil {
+			return err
+		}
+
 		out, err := j.RevokeGrant(ctx, args[0], req.Subject, req.ClientID)
 		if err != nil {
 			return err
+		}
+		if !out.Expired {
+			c.Announce("revoked %s", revokedBy(req))
 		}
 		return c.Print(out, revokedTable(out))
 	})

@@ -2,6 +2,7 @@ package jwtcmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -77,7 +78,8 @@ By default, the URL points to /issuers/NAME on this server, such as
 https://signet.example/issuers/NAME, and the server publishes the JWKS and
 metadata where verifiers expect them. If you choose another URL, publish the
 documents that "signet issuer read" lists at that URL yourself, or set
---jwks-uri.
+--jwks-uri. If SIGNET_ADDR lists several nodes, you must set --issuer, preferably
+to a URL on your load balancer.
 
 --import migrates the key of an existing signer. Set --kid to the kid in that
 signer's tokens, so that they continue to verify, both in Signet and elsewhere.
@@ -120,6 +122,9 @@ Next, define the content of the tokens with "signet profile write NAME PROFILE".
 					"to choose a new issuer's URL, use --issuer")
 			}
 		}
+		if err := checkAddressList(name, req, from.file != ""); err != nil {
+			return wire.IssuerData{}, err
+		}
 		if req.Issuer.Value == "" && !req.Outbound.Value {
 			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing; "+
 				"set it to the URL for the tokens' iss claim")
@@ -131,6 +136,9 @@ Next, define the content of the tokens with "signet profile write NAME PROFILE".
 			return wire.IssuerData{}, err
 		}
 		issuer, err := j.WriteIssuer(ctx, name, req)
+		if err == nil && issuer.Revision <= 1 {
+			c.Announce("created the issuer %q", name)
+		}
 		if err == nil && req.Import != nil {
 			noteIssuerImported(c, issuer, from.file)
 		}
@@ -178,7 +186,11 @@ terminal, and prints a warning otherwise.`,
 		if err != nil {
 			return wire.IssuerData{}, err
 		}
-		return j.WriteIssuer(ctx, name, req)
+		issuer, err := j.WriteIssuer(ctx, name, req)
+		if err == nil {
+			c.Announce("changed the settings of the issuer %q", name)
+		}
+		return issuer, err
 	})
 }
 
@@ -202,9 +214,6 @@ func newIssuerListCommand(c *cli.Env) *cobra.Command {
 				c.Note("there are also foreign issuers; see them with: signet issuer foreign list")
 			}
 		}
-		if *detail {
-			return listIssuerDetails(ctx, c, j)
-		}
 		if *deleted {
 			gone, err := j.DeletedIssuers(ctx)
 			if err != nil {
@@ -212,6 +221,12 @@ func newIssuerListCommand(c *cli.Env) *cobra.Command {
 			}
 			return c.Print(gone, cli.DeletedTable(gone))
 		}
+
+		details := func() error { return listIssuerDetails(ctx, c, j) }
+		if done, err := c.PrintDetailsIfWanted(*detail, details); done {
+			return err
+		}
+
 		names, err := j.ListIssuers(ctx)
 		if err != nil {
 			return err
@@ -236,7 +251,13 @@ seven days requires the sudo capability.`,
 	var grace wire.Duration
 	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace",
 		"how long the issuer can still be undeleted, such as 24h or 30d (default: 7d)")
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		loss := fmt.Sprintf("the issuer %q with its signing key, profiles, and clients", args[0])
+		if err := confirm.AskIfGraceIsShort(ctx, args[0], grace, loss); err != nil {
+			return err
+		}
+
 		var err error
 		if grace.Set {
 			err = j.DeleteIssuerAfter(ctx, args[0], grace.Value)
@@ -247,6 +268,9 @@ seven days requires the sudo capability.`,
 			return err
 		}
 		out, message := cli.DeleteResult{Deleted: args[0]}, "deleted: "+cli.Printable(args[0])
+		if c.ForPerson() {
+			message = fmt.Sprintf("deleted the issuer %q", args[0])
+		}
 		// Look up when the issuer will be destroyed. Ignore errors: the delete has succeeded, and
 		// the user may lack list permission.
 		if gone, err := j.DeletedIssuers(ctx); err == nil {
@@ -264,7 +288,11 @@ func newIssuerUndeleteCommand(c *cli.Env) *cobra.Command {
 		Long: `Restores a deleted issuer with its key and profiles. To see which issuers you
 can restore, run "signet issuer list --deleted".`}
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
-		return j.UndeleteIssuer(ctx, name)
+		issuer, err := j.UndeleteIssuer(ctx, name)
+		if err == nil {
+			c.Announce("restored the issuer %q", name)
+		}
+		return issuer, err
 	})
 }
 

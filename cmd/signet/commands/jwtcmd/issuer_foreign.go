@@ -3,7 +3,6 @@ package jwtcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -61,6 +60,7 @@ also accepts the provider's ID tokens.`,
 		if err != nil {
 			return err
 		}
+		c.Announce("saved the foreign issuer %q", args[0])
 		return c.Print(out, foreignTable(c, out))
 	})
 }
@@ -98,7 +98,16 @@ func newForeignListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+
+		summary := cli.Summary{
+			Plural:  "foreign issuers",
+			Columns: []string{"name", "issuer", "audience"},
+			Read: func(name string) ([]cli.Row, error) {
+				d, err := j.ReadForeignIssuer(ctx, name)
+				return cli.SettingRows[wire.ForeignIssuer](c, d, foreignOverlay(d)), err
+			},
+		}
+		return c.PrintList(names, summary)
 	})
 }
 
@@ -107,15 +116,18 @@ func newForeignDeleteCommand(c *cli.Env) *cobra.Command {
 		Long: `Deletes a foreign issuer, so that Signet no longer accepts its tokens.
 Revocations of those tokens are kept, and apply to any later foreign issuer with
 the same iss.`}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadForeignIssuer(ctx, args[0])
+		const loss = "Signet stops accepting its tokens"
+		if err := confirm.AskToDelete(ctx, "foreign issuer", args[0], loss, readErr); err != nil {
+			return err
+		}
+
 		if err := j.DeleteForeignIssuer(ctx, args[0]); err != nil {
 			return err
 		}
-		if errors.Is(readErr, client.ErrNotFound) { // only a note, because scripts read the output
-			c.Note("warning: there was no foreign issuer named " + cli.Printable(args[0]))
-		}
-		return c.Print(map[string]string{"deleted": args[0]}, cli.Line("deleted: "+cli.Printable(args[0])))
+		return printDeleted(c, "foreign issuer", args[0], readErr)
 	})
 }
 

@@ -87,6 +87,9 @@ To cancel a pending rotation, run "signet issuer cancel-rotation NAME".`,
 			return wire.RotationData{}, err
 		}
 		data, err := j.RotateWith(ctx, issuer, req)
+		if err == nil {
+			c.Announce("added key version %d to the issuer %q", cmp.Or(data.PendingVersion, data.ActiveVersion), issuer)
+		}
 		if err == nil && req.Import != nil && old.Outbound {
 			noteIssuerImported(c, old, from.file)
 		} else if err == nil && req.Import != nil {
@@ -103,7 +106,21 @@ func newIssuerRotationCommand(c *cli.Env) *cobra.Command {
 }
 
 func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
-	return onRotation(c, cli.Idempotent(&cobra.Command{Use: "cancel-rotation NAME", Short: "cancel a rotation before the new key starts signing"}), client.JWT.CancelRotation)
+	cmd := &cobra.Command{Use: "cancel-rotation NAME", Short: "cancel a rotation before the new key starts signing"}
+	confirm := cli.NewConfirmer(c, cmd)
+	cancel := func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
+		const loss = "this permanently discards the pending key version of the issuer %q, so it will never sign"
+		if err := confirm.Askf(ctx, issuer, loss, issuer); err != nil {
+			return wire.RotationData{}, err
+		}
+
+		data, err := j.CancelRotation(ctx, issuer)
+		if err == nil {
+			c.Announce("canceled the rotation of the issuer %q", issuer)
+		}
+		return data, err
+	}
+	return onRotation(c, cli.Idempotent(cmd), cancel)
 }
 
 // rotationTable shows an issuer's key rotation events, with each event's time relative to now.
@@ -222,6 +239,11 @@ capability.` + kidHelp,
 		if err != nil {
 			return err
 		}
+		if *dry {
+			c.Announce("this is a dry run, so nothing was changed")
+		} else {
+			c.Announce("marked version %d of the issuer %q as compromised", data.Version, args[0])
+		}
 		return c.Print(data, compromiseTable(data, time.Now()))
 	})
 }
@@ -233,15 +255,18 @@ func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error
 		}
 		return t.UTC().Format(time.RFC3339) + " (" + fromNow(t, now) + ")"
 	}
-	next := "none"
+	var next any = "none"
 	switch {
 	case d.NextVersion != 0:
 		next = fmt.Sprintf("%d, %s", d.NextVersion, d.NextKID)
 	case d.NextUnknown:
-		next = "one that is made for it"
+		next = cli.Variant{Piped: "one that is made for it", Terminal: "a new version"}
 	}
 	if d.NextUnknown {
-		next += "; verifiers that keep the published keys do not know it yet"
+		next = cli.Variantf("%s; %s", next, cli.Variant{
+			Piped:    "verifiers that keep the published keys do not know it yet",
+			Terminal: "verifiers with a cached JWKS don't have it yet",
+		})
 	}
 	rows := []cli.Row{
 		{"given up", !d.DryRun},
@@ -271,11 +296,19 @@ For other state changes, use the rotate, activate, and compromise commands.` + k
 		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'\n  signet issuer state github 1 retired",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		issuer, err := j.SetIssuerVersionState(ctx, args[0], kidOf(ctx, c, j, args[0], args[1]), args[2], *reason)
+		kid := kidOf(ctx, c, j, args[0], args[1])
+		effect := func() string { return stateEffect(ctx, j, args[0], kid, args[2]) }
+		if err := confirm.Ask(ctx, args[0], effect); err != nil {
+			return err
+		}
+
+		issuer, err := j.SetIssuerVersionState(ctx, args[0], kid, args[2], *reason)
 		if err != nil {
 			return err
 		}
+		c.Announce("changed the state of the key %s of the issuer %q", kid, args[0])
 		return c.Print(issuer, issuerTable(c, issuer))
 	})
 }

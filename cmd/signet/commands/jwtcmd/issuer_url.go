@@ -2,6 +2,7 @@ package jwtcmd
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/url"
 	"slices"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -31,6 +34,25 @@ func defaultIssuerURL(ctx context.Context, c *cli.Env, name string) string {
 		}
 	}
 	return u.Scheme + "://" + strings.ToLower(u.Host) + "/issuers/" + name
+}
+
+// checkAddressList explains why a SIGNET_ADDR with several addresses can't provide an issuer's URL. The URL is
+// permanent, so choosing one of the nodes would make every verifier depend on that node.
+func checkAddressList(name string, req wire.IssuerRequest, imported bool) error {
+	addresses := client.FromEnvironment().Addresses
+	if len(addresses) < 2 || req.Outbound.Value {
+		return nil
+	}
+
+	hint := "the URL can't be changed later, so use a host that reaches any node, such as your load balancer: " +
+		"signet issuer create " + name + " --issuer https://HOST/issuers/" + name
+	switch {
+	case req.Issuer.Value == "" && !imported:
+		return cli.UsageError("--issuer is missing, and has no default because SIGNET_ADDR lists several nodes", hint)
+	case strings.HasPrefix(req.Issuer.Value, savedtext.Getenv("SIGNET_ADDR")):
+		return cli.WithHints(errors.New("--issuer must be one URL, but contains all addresses in SIGNET_ADDR"), hint)
+	}
+	return nil
 }
 
 // issuerOfToken returns the name of the own or foreign issuer that a token's iss names.

@@ -41,7 +41,11 @@ to retired, and then to destroyed.`,
 		if err != nil {
 			return wire.RotationData{}, err
 		}
-		return j.Activate(ctx, issuer, version)
+		data, err := j.Activate(ctx, issuer, version)
+		if err == nil {
+			c.Announce("the issuer %q now signs with version %d", issuer, data.ActiveVersion)
+		}
+		return data, err
 	})
 }
 
@@ -105,6 +109,8 @@ it, run "signet issuer public-key NAME --form certificate".`,
 		if err != nil {
 			return err
 		}
+		c.Announce("updated version %d of the issuer %q", key.Version, args[0])
+
 		var expiry any = key.CertificateExpiry
 		if key.Certificate == "" {
 			expiry = "none"

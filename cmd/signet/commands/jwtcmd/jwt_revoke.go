@@ -46,6 +46,7 @@ or "signet grant refresh".` + UntrustedTokenHelp,
 	flags.StringVar(&req.Family, "family", "", "with --sub: revoke the login with this refresh token family `ID`")
 	flags.StringVar(&req.SID, "sid", "", "with --sub: revoke the logins that have this `sid` claim")
 	cli.Single(cmd, "jti", "sub", "client-id", "family", "sid", "issued-before", "expires")
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		if err := refuseEmpty(cmd, "family", "sid"); err != nil { // or all of the user's logins would end
 			return err
@@ -63,15 +64,21 @@ or "signet grant refresh".` + UntrustedTokenHelp,
 		case named && len(args) > 1:
 			return cli.Usage(cmd, "a token cannot be combined with --jti, --sub or --client-id: name one thing to revoke")
 		case named:
+			if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", revokedBy(req)); err != nil {
+				return err
+			}
 			out, err = j.Revoke(ctx, args[0], req)
 		default:
-			out, err = revokeInput(ctx, c, j, args, req)
+			out, err = revokeInput(ctx, c, confirm, j, args, req)
 		}
 		if err != nil {
 			return err
 		}
 		if out.Expired && req.Family+req.SID != "" {
 			return c.Print(out, cli.Columns(cli.Row{"ended", "no login: the user has no such login now"}))
+		}
+		if !out.Expired {
+			c.Announce("revoked %s", revokedBy(req))
 		}
 		return c.Print(out, revokedTable(out))
 	})
@@ -96,18 +103,29 @@ func checkEmptySelectors(ctx context.Context, c *cli.Env, cmd *cobra.Command, j 
 
 // revokeInput revokes the token that args[1] refers to. If the input has both a refresh token and an
 // access token, it revokes both: the access token may outlive the login, as when its client is deleted.
-func revokeInput(ctx context.Context, c *cli.Env, j client.JWT, args []string, req wire.JWTRevokeRequest) (out wire.JWTRevokeData, err error) {
+func revokeInput(
+	ctx context.Context, c *cli.Env, confirm *cli.Confirmer, j client.JWT, args []string, req wire.JWTRevokeRequest,
+) (out wire.JWTRevokeData, err error) {
 	token, text, err := readTokenText(c, args, 1)
 	if err != nil {
 		return out, err
 	}
 	req.Token = wire.SecretOf(token)
 	refresh := savedtext.GrantTokens(text)
-	switch {
-	case len(refresh) > 1:
+	if len(refresh) > 1 {
 		return out, cli.UsageError("there is more than one refresh token or code in the input",
 			"revoke them one at a time, or use --sub to revoke all of a user's tokens")
-	case len(refresh) == 0 || refresh[0] == token:
+	}
+
+	loss := "the token"
+	if len(refresh) == 1 {
+		loss = "the token's login, and the user's access tokens for that client"
+	}
+	if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", loss); err != nil {
+		return out, err
+	}
+
+	if len(refresh) == 0 || refresh[0] == token {
 		return j.Revoke(ctx, args[0], req)
 	}
 	access := req.JWTRevocation

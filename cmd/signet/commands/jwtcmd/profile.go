@@ -68,6 +68,7 @@ profiles of an outbound issuer, whose token format is defined by a third party.`
 		if err != nil {
 			return err
 		}
+		c.Announce("saved the profile %q of the issuer %q", args[1], args[0])
 		return c.Print(out, profileTable(c, out))
 	})
 }
@@ -111,6 +112,7 @@ fields are ` + inLines(profile.Members()),
 		} else if err != nil {
 			return err
 		}
+		c.Announce("updated the profile %q of the issuer %q", args[1], args[0])
 		return c.Print(out, profileTable(c, out))
 	})
 }
@@ -210,12 +212,23 @@ func newProfileListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printNamesOfIssuer(ctx, c, j, args[0], names)
+
+		summary := cli.Summary{
+			Plural:  "profiles",
+			Columns: []string{"name", "typ", "ttl", "audience"},
+			Read: func(name string) ([]cli.Row, error) {
+				d, err := j.ReadProfile(ctx, args[0], name)
+				return cli.SettingRows[wire.Profile](c, d.Profile, profileOverlay(d.Profile)), err
+			},
+		}
+		return printNamesOfIssuer(ctx, c, j, args[0], names, summary)
 	})
 }
 
-func printNamesOfIssuer(ctx context.Context, c *cli.Env, j client.JWT, issuer string, names []string) error {
-	return c.PrintNamesOf("issuer", issuer, names, func() error {
+func printNamesOfIssuer(
+	ctx context.Context, c *cli.Env, j client.JWT, issuer string, names []string, summary cli.Summary,
+) error {
+	return c.PrintNamesOf("issuer", issuer, names, summary, func() error {
 		_, err := j.ReadIssuer(ctx, issuer)
 		return err
 	})
@@ -225,14 +238,26 @@ func newProfileDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete ISSUER NAME", Short: "delete a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
 		Long: `Deletes a profile. Tokens already issued from it stay valid until they expire or are
 revoked.`}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadProfile(ctx, args[0], args[1])
+		const loss = "no more tokens can be issued from it"
+		if err := confirm.AskToDelete(ctx, "profile", args[1], loss, readErr); err != nil {
+			return err
+		}
+
 		if err := j.DeleteProfile(ctx, args[0], args[1]); err != nil {
 			return err
 		}
-		if errors.Is(readErr, client.ErrNotFound) { // only a note, because scripts read the output
-			c.Note("warning: there was no profile named " + cli.Printable(args[1]))
-		}
-		return c.Print(map[string]string{"deleted": args[1]}, cli.Line("deleted: "+cli.Printable(args[1])))
+		return printDeleted(c, "profile", args[1], readErr)
 	})
+}
+
+// printDeleted is like c.PrintDeleted, for the commands whose piped output says "deleted" even for a missing object.
+func printDeleted(c *cli.Env, kind, name string, readErr error) error {
+	if errors.Is(readErr, client.ErrNotFound) && !c.ForPerson() {
+		c.Note("warning: there was no " + kind + " named " + cli.Printable(name))
+		readErr = nil
+	}
+	return c.PrintDeleted(name, kind, readErr)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -24,6 +25,8 @@ func AuthCommands(c *cli.Env) []*cobra.Command {
 func authPath(path string) string {
 	return "auth/" + strings.TrimPrefix(strings.Trim(path, "/"), "auth/")
 }
+
+func isAuthPath(path string) bool { return strings.HasPrefix(strings.Trim(path, "/"), "auth/") }
 
 func newAuthEnableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
@@ -44,7 +47,7 @@ or at the path in --mount. Requires the sudo capability.`,
 		if err := enable(ctx, m, path, args[0], settings()); err != nil {
 			return err
 		}
-		return printDone(c, "enabled", path)
+		return printDone(c, "enabled", "enabled the "+args[0]+" auth method at", path)
 	})
 }
 
@@ -69,7 +72,12 @@ If a key's approvers log in with the method, the command fails unless you add
 --force. You then need the unseal key shares to recover the key's approval rule.`,
 	}
 	force := cmd.Flags().Bool("force", false, "disable the method even if that locks out a key's approvers")
+	confirm := cli.NewConfirmer(c, cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
+		if err := confirmDisable(ctx, confirm, m, authPath(args[0]), wire.Duration{}); err != nil {
+			return err
+		}
+
 		if *force {
 			return disable(ctx, c, m, authPath(args[0]), m.ForceDisable)
 		}

@@ -24,18 +24,39 @@ deleted immediately.`,
 	var grace wire.Duration
 	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace",
 		"how long a transit engine can still be undeleted, such as 24h or 30d (default: 7d)")
+	confirm := cli.NewConfirmer(c, cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if grace.Set && grace.Value == 0 {
 			return cli.Usage(cmd,
 				"--grace can't be 0; to destroy the keys immediately, "+
 					"disable the mount and then run signet mount destroy")
 		}
+		if err := confirmDisable(ctx, confirm, m, args[0], grace); err != nil {
+			return err
+		}
+
 		if !grace.Set {
 			return disable(ctx, c, m, args[0], m.Disable)
 		}
 		return disable(ctx, c, m, args[0], func(ctx context.Context, path string) error {
 			return m.DisableAfter(ctx, path, grace.Value)
 		})
+	})
+}
+
+// confirmDisable asks a person before a mount is disabled, unless there is the usual time to undo that.
+func confirmDisable(ctx context.Context, q *cli.Confirmer, m client.Mounts, path string, grace wire.Duration) error {
+	path = strings.Trim(path, "/")
+	if !isAuthPath(path) {
+		return q.AskIfGraceIsShort(ctx, path, grace, "all keys of the engine "+path)
+	}
+
+	return q.Ask(ctx, path, func() string {
+		if _, err := m.Read(ctx, path); notMounted(err) {
+			return ""
+		}
+		return "this permanently deletes the auth method " + cli.Printable(path) +
+			" with its settings and roles, and revokes all tokens that it issued"
 	})
 }
 
@@ -98,7 +119,8 @@ restore, run "signet mount list --deleted". Requires the sudo capability.`,
 		if err := m.Undelete(ctx, args[0], *path); err != nil {
 			return withAccessorHint(err)
 		}
-		return c.Print(map[string]string{"undeleted": args[0]}, cli.Line("undeleted: "+cli.Printable(args[0])))
+		return c.Print(map[string]string{"undeleted": args[0]},
+			cli.Outcome("undeleted: "+cli.Printable(args[0]), "restored the engine %s with its keys", args[0]))
 	})
 }
 
@@ -123,6 +145,7 @@ func newDestroyCommand(c *cli.Env) *cobra.Command {
 		if err := m.Destroy(ctx, args[0]); err != nil {
 			return withAccessorHint(err)
 		}
-		return c.Print(cli.DeleteResult{Deleted: args[0], Destroyed: true}, cli.Line("destroyed: "+cli.Printable(args[0])))
+		return c.Print(cli.DeleteResult{Deleted: args[0], Destroyed: true},
+			cli.Outcome("destroyed: "+cli.Printable(args[0]), "destroyed all keys of the engine %s", args[0]))
 	})
 }

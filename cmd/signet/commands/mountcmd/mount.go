@@ -56,9 +56,10 @@ func notMounted(err error) bool {
 	return errors.As(err, &refused) && refused.Code == wire.UnsupportedPath
 }
 
-func printDone(c *cli.Env, what, path string) error {
+func printDone(c *cli.Env, what, sentence, path string) error {
 	path = strings.Trim(path, "/") + "/"
-	return c.Print(map[string]string{what: path}, cli.Line(what+": "+cli.Printable(path)))
+	return c.Print(map[string]string{what: path},
+		cli.Outcome(what+": "+cli.Printable(path), "%s %s", sentence, path))
 }
 
 // settingsFlags adds the flags of a mount's settings, and returns a function that reads them.
@@ -111,7 +112,7 @@ requires the sudo capability.`,
 		if typ == "" {
 			warnOfVaultType(c, strings.Trim(args[0], "/"))
 		}
-		return printDone(c, "enabled", args[0])
+		return printDone(c, "enabled", "enabled the mount", args[0])
 	})
 }
 
@@ -151,7 +152,7 @@ func tune(ctx context.Context, c *cli.Env, cmd *cobra.Command, m client.Mounts, 
 	if err := m.Tune(ctx, path, s); err != nil {
 		return err
 	}
-	return printDone(c, "tuned", path)
+	return printDone(c, "tuned", "changed the settings of", path)
 }
 
 func newMoveCommand(c *cli.Env) *cobra.Command {
@@ -161,11 +162,19 @@ func newMoveCommand(c *cli.Env) *cobra.Command {
 Policies aren't updated, so they still refer to the old path. Moving an auth
 method revokes its tokens. Requires the sudo capability.`,
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
+		if isAuthPath(args[0]) {
+			const loss = "moving the auth method %s permanently revokes all tokens that it issued"
+			if err := confirm.Askf(ctx, "yes", loss, args[0]); err != nil {
+				return err
+			}
+		}
+
 		if err := m.Move(ctx, args[0], args[1]); err != nil {
 			return err
 		}
-		return printDone(c, "moved", args[1])
+		return printDone(c, "moved", "moved "+args[0]+" to", args[1])
 	})
 }
 

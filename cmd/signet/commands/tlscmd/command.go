@@ -61,7 +61,7 @@ nodes. The command never overwrites a file.`,
 			return err
 		}
 		return c.Print(result{files, files.CertFile, nil, template.NotAfter}, func(w io.Writer) error {
-			return printResult(w, files, template, "\nNext, for each node: signet tls cert NAME [HOST...] --dir "+shellWord(cmp.Or(*dir, ".")))
+			return printResult(c, w, files, template, "\nNext, for each node: signet tls cert NAME [HOST...] --dir "+shellWord(cmp.Or(*dir, ".")))
 		})
 	})
 }
@@ -125,9 +125,9 @@ SPIFFE ID.`,
 		}
 		return c.Print(result{files, ca.CertFile, hostsOf(template), template.NotAfter}, func(w io.Writer) error {
 			if *forClient {
-				return printResult(w, files, template, fmt.Sprintf(clientAdvice, shellWord(ca.CertFile), shellWord(files.CertFile), shellWord(files.KeyFile)))
+				return printResult(c, w, files, template, fmt.Sprintf(clientAdvice, shellWord(ca.CertFile), shellWord(files.CertFile), shellWord(files.KeyFile)))
 			}
-			return printResult(w, files, template, fmt.Sprintf(nodeAdvice, hclString(files.CertFile), hclString(files.KeyFile), shellWord(ca.CertFile)))
+			return printResult(c, w, files, template, fmt.Sprintf(nodeAdvice, hclString(files.CertFile), hclString(files.KeyFile), shellWord(ca.CertFile)))
 		})
 	})
 }
@@ -157,13 +157,22 @@ func addFlags(cmd *cobra.Command, days int) (dir *string, ttl *wire.Duration) {
 		"output `directory`, which is created if necessary (default: the current directory)"), ttl
 }
 
-func printResult(w io.Writer, files pairFiles, cert *x509.Certificate, advice string) error {
+func printResult(c *cli.Env, w io.Writer, files pairFiles, cert *x509.Certificate, advice string) error {
 	rows := []cli.Row{{"certificate", files.CertFile}, {"key", files.KeyFile}, {"expires", cert.NotAfter}}
 	if !cert.IsCA {
 		rows = append(rows, cli.Row{"hosts", hostsOf(cert)})
 	}
 	if err := cli.Columns(rows...)(w); err != nil {
 		return err
+	}
+	if c.ToTerminal() { // scripts keep the original wording
+		advice = strings.NewReplacer(
+			"A role of the method cert trusts it with", "To trust this certificate, give a cert role",
+			"In the node's configuration; the service's user must be able to read both files",
+			"Add this to the node's configuration, and let the service's user read both files",
+			"For clients; retry_join takes the same file as leader_ca_cert_file",
+			"Set this on clients, and use the same file as leader_ca_cert_file in retry_join",
+		).Replace(advice)
 	}
 	return cli.Line(advice)(w)
 }
