@@ -26,7 +26,7 @@ func TestCommandsThatTakeAnIdempotencyKey(t *testing.T) {
 		"approle write", "approle delete", "approle secret-id create", "approle secret-id destroy",
 		"mount enable", "mount tune", "mount move", "mount disable", "mount undelete", "mount destroy",
 		"auth enable", "auth tune", "auth disable", "auth cert crl write", "auth cert crl delete",
-		"wrapping wrap", "wrapping revoke-owner", "wrapping rewrap",
+		"wrapping wrap", "wrapping revoke-owner", "wrapping rewrap", "api",
 	}
 	for _, method := range []string{"auth jwt", "auth oidc", "auth kubernetes", "auth cert"} {
 		want = append(want, method+" config write", method+" role write", method+" role delete")
@@ -61,7 +61,7 @@ func TestEveryCommand(t *testing.T) {
 			if cmd.Short == "" || strings.HasSuffix(cmd.Short, ".") || cmd.Short[:1] != strings.ToLower(cmd.Short[:1]) {
 				t.Errorf("%s: short help %q", cmd.CommandPath(), cmd.Short)
 			}
-			if cmd.HasSubCommands() || cmd.Name() == "server" {
+			if cmd.HasSubCommands() || !cmd.Runnable() || cmd.Name() == "server" {
 				continue
 			}
 			if cmd.Flags().Lookup("output") == nil {

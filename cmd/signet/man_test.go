@@ -35,9 +35,8 @@ func TestManPages(t *testing.T) {
 	}
 	root := newRootCommand(&cli.Env{})
 	root.DisableAutoGenTag = true
-	_, environment, _ := strings.Cut(root.UsageString(), "\nEnvironment:\n")
-	toMarkdown(root, "# ENVIRONMENT\n```\n"+environment+"```\n# FILES\n"+
-		"The manual is in /usr/share/doc/signet/docs, or in the docs directory of the release archive.")
+	toMarkdown(root, "# ENVIRONMENT\n```\n"+environmentHelp+"\n```\n"+
+		"# EXIT STATUS\n```\n"+exitCodeHelp+"\n```\n# FILES\n"+manualHelp)
 	header := &doc.GenManHeader{Section: "1", Source: "Signet " + buildinfo.Version, Manual: "Signet Manual"}
 	if err := doc.GenManTree(root, header, dir); err != nil {
 		t.Fatal(err)
