@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -20,41 +21,94 @@ import (
 
 var (
 	// suggestion matches a command line in a message, up to the punctuation or word at which the sentence goes on.
-	suggestion = regexp.MustCompile(`(?m)(?:^ *|[:|] |['"(\x60]|\b(?:with|by|of|run|use|see|as) )signet ([a-z][^\n,;:'"\x60()|]*)`)
-	prose      = regexp.MustCompile(` (?:and|or|for|to|if|with|which|on|in|instead) .*|\.(?: .*|$)`)
+	suggestion = regexp.MustCompile(`(?m)(?:^ *|[:|] |['"(>\x60]|/usr/bin/|\b(?:with|by|of|[Rr]un|[Uu]se|[Ss]ee|as|and|or|then|to|from|in|sudo|try) )signet ([a-z][^\n,;:'"\x60()|<&]*)`)
+	prose      = regexp.MustCompile(` (?:and|or|for|to|if|with|which|on|in|instead|--) .*|\.(?: .*|$)`)
 	flagName   = regexp.MustCompile(`(?:^|[ ('"])--([a-z][a-z0-9-]*)`)
 	// noSuggestion matches other texts with the program's name, such as the labels of derived keys.
-	noSuggestion = regexp.MustCompile(`signet (?:[\w ]+ v1\b|wrapped root key|ready |takes |prints )`)
+	noSuggestion = regexp.MustCompile(`signet (?:[\w ]+ v1\b|wrapped root key|ready |takes |prints |would |here\b|` +
+		`audit hashes by domain|go nginx)`)
+	// ownSource matches the source of the signet binary, in which a flag without a command is one of its own.
+	ownSource = regexp.MustCompile(`^(?:cmd/signet|api/internal|audit|client|kms|raftstore|seal)/.*\.go$`)
+	// shipped matches the other files that users read.
+	shipped = regexp.MustCompile(`^api/console/static/.*\.(?:js|html)$|^kms/settings/descriptions|` +
+		`^(?:scripts/(?:release\.d|chart)|docs/(?:monitoring|examples)|cmd/signet-pkcs11)/`)
+	// unread matches tests, and files that aren't ours.
+	unread = regexp.MustCompile(`(?:^|/)(?:\.\w+|dist|node_modules|vendor|testdata|apitest|try[\w-]*)$|_test\.go$`)
 	// otherProgram matches a text whose flags may be those of another program.
 	otherProgram = regexp.MustCompile(`\b(?:gpg|curl|kubectl|setpriv|signet-seal-\w+|signet-kube|kube-apiserver|setcap|systemctl)\b`)
 )
 
-// The server's errors, the CLI's hints, and the help texts must suggest only commands and flags that exist.
+// Messages, help texts, the console, alerts, and packaged files must suggest only commands and flags that exist.
 func TestSuggestedCommandsAndFlagsExist(t *testing.T) {
 	t.Parallel()
 	root := newRootCommand(&cli.Env{})
 	root.InitDefaultCompletionCmd()
+	root.InitDefaultHelpCmd()
 	anyCommandHas := map[string]bool{"help": true}
 	collectFlags(root, anyCommandHas)
-	checked := 0
-	eachText(t, []string{".", "../../api/internal", "../../kms", "../../seal"}, func(at token.Position, text string) {
-		if !strings.Contains(text, "signet ") && !strings.Contains(text, "--") {
-			return // the regular expressions are slow
-		}
-		for _, found := range suggestion.FindAllStringSubmatch(noSuggestion.ReplaceAllString(text, ""), -1) {
-			checked++
-			if mistake := mistakeIn(root, prose.ReplaceAllString(found[1], "")); mistake != "" {
-				t.Errorf("%s: signet %s: %s", at, found[1], mistake)
+
+	checked := map[string]int{} // by file extension
+	eachText(t, func(at token.Position, text string) {
+		for _, line := range suggestionsIn(text) {
+			checked[filepath.Ext(at.Filename)]++
+			if mistake := mistakeIn(root, line); mistake != "" {
+				t.Errorf("%s: signet %s: %s", at, line, mistake)
 			}
 		}
+
+		if !strings.Contains(text, "--") || !ownSource.MatchString(at.Filename) || otherProgram.MatchString(text) {
+			return
+		}
 		for _, found := range flagName.FindAllStringSubmatch(text, -1) {
-			if !anyCommandHas[found[1]] && !strings.HasSuffix(found[1], "-") && !otherProgram.MatchString(text) {
+			if !anyCommandHas[found[1]] && !strings.HasSuffix(found[1], "-") {
 				t.Errorf("%s: no command has --%s", at, found[1])
 			}
 		}
 	})
-	if checked < 300 {
-		t.Errorf("only %d suggestions were found", checked)
+
+	t.Logf("suggestions by file type: %v", checked)
+	for extension, least := range map[string]int{".go": 300, ".js": 10, ".hcl": 1, ".service": 1} {
+		if checked[extension] < least {
+			t.Errorf("only %d suggestions were found in %s files", checked[extension], extension)
+		}
+	}
+}
+
+func TestWrongSuggestionsAreFound(t *testing.T) {
+	t.Parallel()
+	root := newRootCommand(&cli.Env{})
+	for text, want := range map[string]string{
+		"fix it with: signet policy create NAME":         "no command create",
+		"Run <code>signet key list --all</code>.":        "no flag --all",
+		"ExecStart=/usr/bin/signet serve":                "no command serve",
+		"run signet version and signet state":            "no command state",
+		"  signet key create web \\\n    --kind ed25519": "no flag --kind",
+	} {
+		var mistakes string
+		for _, line := range suggestionsIn(text) {
+			mistakes += mistakeIn(root, line)
+		}
+		if !strings.Contains(mistakes, want) {
+			t.Errorf("%q: got %q, want %q", text, mistakes, want)
+		}
+	}
+}
+
+// suggestionsIn returns the arguments of each signet command line in a text.
+func suggestionsIn(text string) (lines []string) {
+	if !strings.Contains(text, "signet ") {
+		return nil // the regular expressions are slow
+	}
+
+	text = noSuggestion.ReplaceAllString(strings.ReplaceAll(text, "\\\n", ""), "")
+	for {
+		at := suggestion.FindStringSubmatchIndex(text)
+		if at == nil {
+			return lines
+		}
+		line := prose.ReplaceAllString(text[at[2]:at[3]], "")
+		lines = append(lines, line)
+		text = text[at[2]+len(line):]
 	}
 }
 
@@ -88,32 +142,53 @@ func collectFlags(cmd *cobra.Command, names map[string]bool) {
 	}
 }
 
-// eachText calls fn for each string expression in the Go files below dirs, except in tests.
-func eachText(t *testing.T, dirs []string, fn func(token.Position, string)) {
+// eachText calls fn for each string expression in the repository's Go files, and each line of the shipped files.
+func eachText(t *testing.T, fn func(token.Position, string)) {
 	t.Helper()
-	files := token.NewFileSet()
-	visit := func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+	repository := os.DirFS("../..")
+	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
+		isGo := filepath.Ext(path) == ".go"
+		switch {
+		case err != nil:
 			return err
+		case entry.IsDir() && unread.MatchString(path):
+			return fs.SkipDir
+		case !entry.Type().IsRegular(), unread.MatchString(path), !isGo && !shipped.MatchString(path):
+			return nil
 		}
-		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+
+		content, err := fs.ReadFile(repository, path)
 		if err != nil {
 			return err
 		}
-		ast.Inspect(file, func(n ast.Node) bool {
-			switch n.(type) {
-			case *ast.BasicLit, *ast.BinaryExpr:
-				fn(files.Position(n.Pos()), textOf(n))
-			}
-			return true
-		})
-		return nil
-	}
-	for _, dir := range dirs {
-		if err := filepath.WalkDir(dir, visit); err != nil {
-			t.Fatal(err)
+		if isGo {
+			return eachString(path, content, fn)
 		}
+		for i, line := range strings.Split(string(content), "\n") {
+			fn(token.Position{Filename: path, Line: i + 1}, strings.TrimLeft(line, "# \t"))
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
+}
+
+func eachString(path string, source []byte, fn func(token.Position, string)) error {
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
+	if err != nil {
+		return err
+	}
+
+	ast.Inspect(file, func(n ast.Node) bool {
+		switch n.(type) {
+		case *ast.BasicLit, *ast.BinaryExpr:
+			fn(files.Position(n.Pos()), textOf(n))
+		}
+		return true
+	})
+	return nil
 }
 
 // textOf joins the string literals of a concatenation, with a placeholder for each other operand.
@@ -125,5 +200,14 @@ func textOf(n ast.Node) string {
 		text, _ := strconv.Unquote(literal.Value)
 		return text
 	}
-	return " VALUE"
+
+	text := " VALUE"
+	if call, ok := n.(*ast.CallExpr); ok { // such as key.Args("--deletion-allowed")
+		for _, arg := range call.Args {
+			if flags := textOf(arg); flagName.MatchString(flags) {
+				text += " " + flags
+			}
+		}
+	}
+	return text
 }
