@@ -126,8 +126,9 @@ func problems(t *testing.T, root fs.FS) (found []string) {
 		}
 	}
 	for name := range files {
-		// The pages in docs/api are listed in docs/api.md, and their generator checks that.
-		if strings.HasPrefix(name, "docs/") && path.Ext(name) == ".md" && path.Dir(name) != "docs/api" && !indexed[name] {
+		// The pages in docs/api and docs/cli have their own indexes, which their generators check.
+		hasOwnIndex := path.Dir(name) == "docs/api" || path.Dir(name) == "docs/cli"
+		if strings.HasPrefix(name, "docs/") && path.Ext(name) == ".md" && !hasOwnIndex && !indexed[name] {
 			found = append(found, fmt.Sprintf("%s: %s is not listed", index, name))
 		}
 	}
@@ -155,6 +156,8 @@ func TestEachKindOfBrokenLinkIsFound(t *testing.T) {
 		{"a.go", `"see docs/a.md#" + name`, "docs/a.md# does not exist"},
 		{"a.js", "`docs/${page}.md`", "docs/${page}.md does not exist"},
 		{"a.js", "`docs/a.md#${alarm}`", "docs/a.md#disk_low does not exist"},
+		{"a.go", `"see docs/cli/key.md#gone"`, "docs/cli/key.md#gone does not exist"},
+		{"docs/monitoring/rules.yml", "runbook: docs/a.md#once", "docs/a.md#once does not exist"},
 		{"a.service", "Documentation=file:///usr/share/doc/signet/docs/b.md", "docs/b.md does not exist"},
 		{"docs/examples/a.yaml", "# See ../b.md.", "docs/b.md does not exist"},
 	} {
