@@ -141,7 +141,7 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		// The wrong file.
 		{"key import web - --type ed25519", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 2, "--public"},
 		{"key import web - --type ed25519 --public", "-----BEGIN CERTIFICATE-----\n", 2, "@openssl-x509-pubkey"},
-		{"key import web - --type ed25519 --public", "ssh-ed25519 AAAA", 2, "ssh-keygen -e"},
+		{"key import web - --type ed25519 --public", "ssh-ed25519 AAAA", 2, "damaged or incomplete"},
 		{"key import web - --type ed25519 --public", "\x30\x82\x80", 2, "@inform-der"},
 		{"key csr web --template -", "\x30\x82\x80", 2, "@inform-der"},
 		{"key import web - --type ed25519", strings.Repeat("x", 1<<15), 2, "@is-it-the-right-file"},

@@ -11,6 +11,7 @@
 //	operatorcmd  operator, status, audit rotate
 //	auditcmd     audit search, tail, count, report
 //	applycmd     apply, export
+//	apicmd       api
 //	benchcmd     bench, which uses loadgen
 //	tlscmd       tls, which makes a CA and certificates
 //	keyfile      key files for the import commands

@@ -80,6 +80,7 @@ var restricted = []struct {
 			"cmd/signet/commands/transitcmd/stream.go",                              // encrypts a user's file under a data key
 			"cmd/signet/commands/transitcmd/subject.go",                             // signs a request's template with a throwaway key
 			"cmd/signet/agent/ssh.go", "cmd/signet/commands/transitcmd/key_read.go", // encode SSH public keys and signatures
+			"cmd/signet/cli/input_ssh.go",                                                                      // parses SSH public keys
 			"client/import.go",                                                                                 // wraps a user's key for import
 			"client/dpop/prover.go",                                                                            // generates a client's own DPoP key
 			"client/verify/key_set.go",                                                                         // verifies ML-DSA, with public keys only

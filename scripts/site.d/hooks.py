@@ -7,7 +7,7 @@ from pathlib import Path
 from markdown.extensions import toc
 
 PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/-]+\.md)\)")
-GENERATED = ("api/", "cli.md", "errors.md", "monitoring/metrics.md")
+GENERATED = ("api/", "cli/", "cli.md", "errors.md", "monitoring/metrics.md")
 
 
 def on_config(config):
@@ -21,6 +21,8 @@ def on_config(config):
                 seen.add(page)
                 if page == "api.md":  # this page is the index of docs/api
                     yield {title: [{"Conventions": page}, *entries((docs / page).read_text("utf-8"), "api/")]}
+                elif page == "cli.md":
+                    yield {title: [{"Overview": page}, *entries((docs / page).read_text("utf-8"), "cli/")]}
                 else:
                     yield {title.replace("`", ""): page}
 

@@ -34,7 +34,7 @@ export function Approval({ receipt, subjects = [] }) {
     ["Digest", fields["approval.digest"]],
     ...subjects.map((subject) => ["Subject", subject]),
     ["Login fingerprint", fields["approval.login_fingerprint"]],
-    ["Job fingerprint", jobLogin && `${jobLogin} (${pinned} by the rule)`],
+    ["Requester fingerprint", jobLogin && `${jobLogin} (${pinned} by the rule)`],
   ];
   return html`
     <${Section} title="Approval">

@@ -98,9 +98,9 @@ func (s *approvedSignature) scopeRows() (rows []cli.Row) {
 
 	switch {
 	case s.RequesterPinned:
-		add("job fingerprint", s.RequesterLogin+" (pinned by the rule)")
+		add("requester fingerprint", s.RequesterLogin+" (pinned by the rule)")
 	case s.RequesterLogin != "":
-		add("job fingerprint", s.RequesterLogin+" (not pinned by the rule)")
+		add("requester fingerprint", s.RequesterLogin+" (not pinned by the rule)")
 	}
 	add("scope", s.describeScope())
 	return rows
