@@ -14,6 +14,8 @@ func newAppRoleCommand(c *cli.Env) *cobra.Command {
 	type calls = store[wire.AppRoleRequest, wire.AppRoleData]
 	roles := object[wire.AppRoleRequest, wire.AppRoleData]{
 		c: c, noun: "role",
+		loss:    "its role ID and secret IDs are lost, and its tokens can't be renewed",
+		columns: []string{"application", "policy", "ttl"},
 		store: func(cl *client.Client, cmd *cobra.Command) calls {
 			a := appRoleOf(cmd, cl)
 			return calls{a.WriteRole, a.ReadRole, a.ListRoles, a.DeleteRole}
@@ -90,6 +92,7 @@ the old one stops working.`,
 			if err := appRoleOf(cmd, cl).WriteRoleID(ctx, args[0], *id); err != nil {
 				return err
 			}
+			c.Announce("changed the role ID of the role %q", args[0])
 		}
 		got, err := appRoleOf(cmd, cl).RoleID(ctx, args[0])
 		if err != nil {
@@ -111,7 +114,7 @@ it.`,
 	wrapped := cmd.Flags().Bool("wrapped", false, "read a wrapping token that contains the secret ID")
 	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
 		if *wrapped && *none {
-			return cli.Usage(cmd, "--wrapped and --no-secret-id exclude each other")
+			return cli.Usage(cmd, "use either --wrapped or --no-secret-id, not both")
 		}
 		if *wrapped {
 			cl, token, err := connectWithWrappingToken(ctx, c)
@@ -150,7 +153,7 @@ it.`,
 func roleIDArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 {
 		// Do not echo the extra argument: it may be the secret id.
-		return cli.Usage(cmd, "a secret id is not taken from the command line: type it when asked, or pipe it in")
+		return cli.Usage(cmd, "don't pass a secret ID on the command line; type it at the prompt, or pipe it in")
 	}
 	return cli.ExactArgs("ROLE_ID")(cmd, args)
 }

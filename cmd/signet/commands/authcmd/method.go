@@ -50,7 +50,15 @@ func (m method[CR, CD, RR, RD]) command(c *cli.Env) *cobra.Command {
 			read:  func(ctx context.Context, _ string) (CD, error) { return api.ReadConfig(ctx) },
 		}
 	}
-	roles := object[RR, RD]{c: c, noun: "role", overlay: m.role, ignored: []string{"closed"}, onMount: true}
+	roles := object[RR, RD]{
+		c:       c,
+		noun:    "role",
+		loss:    "nobody can log in with it, and its tokens can't be renewed",
+		columns: []string{"application", "policy", "ttl"},
+		overlay: m.role,
+		ignored: []string{"closed"},
+		onMount: true,
+	}
 	roles.store = func(cl *client.Client, cmd *cobra.Command) store[RR, RD] {
 		api := m.api(cl, mountOf(cmd))
 		return store[RR, RD]{api.WriteRole, api.ReadRole, api.ListRoles, api.DeleteRole}
@@ -88,7 +96,8 @@ func checkMountType(ctx context.Context, cl *client.Client, cmd *cobra.Command, 
 	if err != nil || got.Type == want || isJWT(got.Type) && isJWT(want) {
 		return nil
 	}
-	return cli.UsageError("auth/"+mount+" has the method "+got.Type+", not "+want, "choose another --mount; see them with: signet auth list")
+	return cli.UsageError("the auth method at auth/"+mount+" has the type "+got.Type+", not "+want,
+		"choose another --mount; see the auth methods with: signet auth list")
 }
 
 // withMethodHints names what is missing, which the path of a request does not tell.
@@ -106,9 +115,11 @@ func withMethodHints(cmd *cobra.Command, mount string, err error) error {
 	case refused.Code != wire.NotFound:
 		return err
 	case kind == "config":
-		return cli.WithHints(errors.New("auth/"+mount+" has no settings yet"), "write them with: "+cmd.Parent().CommandPath()+" write"+flag)
+		return cli.WithHints(errors.New("auth/"+mount+" has no settings yet"), "configure it with: "+
+			cmd.Parent().CommandPath()+" write"+flag)
 	}
-	return cli.WithHints(errors.New("no "+kind+" named "+cmd.Flags().Arg(0)+" in auth/"+mount), "see them with: "+cmd.Parent().CommandPath()+" list"+flag)
+	return cli.WithHints(errors.New("no "+kind+" named "+cmd.Flags().Arg(0)+" in auth/"+mount),
+		"see which ones exist with: "+cmd.Parent().CommandPath()+" list"+flag)
 }
 
 func (m method[CR, CD, RR, RD]) writeConfig(config object[CR, CD]) *cobra.Command {
@@ -125,7 +136,7 @@ you omit are reset to their defaults.`,
 			return err
 		}
 		if len(cli.FieldsOf(req)) == 0 {
-			return cli.Usage(cmd, "no setting is given")
+			return cli.Usage(cmd, "pass at least one setting")
 		}
 		old, readErr := s.read(ctx, "")
 		if err := s.write(ctx, "", req); err != nil {
@@ -134,7 +145,8 @@ you omit are reset to their defaults.`,
 		if lost := droppedSettings(old, req); readErr == nil && lost != nil {
 			config.c.Note("warning: a write replaces all settings, so these are no longer set: " + strings.Join(lost, ", "))
 		}
-		return printWritten(config.c, "config")
+		return config.c.Print(map[string]string{"written": "config"},
+			cli.Outcome("written: config", "saved the settings of auth/%s", mountOf(cmd)))
 	})
 }
 
@@ -198,7 +210,8 @@ func droppedBindings[Request any](old any, req Request) string {
 		return ""
 	}
 	slices.Sort(lost)
-	return "the role would no longer bind " + cli.Printable(strings.Join(lost, ", ")) + "; a flag replaces its whole list or map, so repeat what is to stay"
+	return "the role would no longer bind " + cli.Printable(strings.Join(lost, ", ")) + "; " +
+		"each flag replaces its whole list or map, so include the values that you want to keep"
 }
 
 // isBinding reports whether a role may admit more callers when the field is empty.
@@ -208,7 +221,12 @@ func isBinding(f settings.Field) bool {
 
 func newCRLCommand(c *cli.Env) *cobra.Command {
 	type calls = store[wire.CRLRequest, wire.CRLData]
-	crls := object[wire.CRLRequest, wire.CRLData]{c: c, noun: "revocation list", onMount: true}
+	crls := object[wire.CRLRequest, wire.CRLData]{
+		c:       c,
+		noun:    "revocation list",
+		loss:    "the certificates that it revokes can log in again",
+		onMount: true,
+	}
 	crls.store = func(cl *client.Client, cmd *cobra.Command) calls {
 		api := cl.CertAuth(mountOf(cmd))
 		return calls{api.WriteCRL, api.ReadCRL, api.ListCRLs, api.DeleteCRL}
@@ -227,7 +245,7 @@ download CRLs, so run this command again whenever the CA issues a new one.`,
 			if err != nil {
 				return err
 			}
-			return printWritten(c, name)
+			return printWritten(c, crls.noun, name)
 		}),
 		crls.action(named("read NAME", "print the revoked serial numbers, in decimal", ""), func(ctx context.Context, s calls, name string) error {
 			crl, err := s.read(ctx, name)

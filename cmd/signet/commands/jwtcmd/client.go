@@ -51,7 +51,7 @@ the risk that anyone who steals its tokens can use them.`,
 		}
 		given.Profiles, given.GrantTypes = splitWords(given.Profiles), splitWords(given.GrantTypes)
 		if given.DPoPBound.Value && *unbound {
-			return cli.Usage(cmd, "--dpop and --allow-unbound-tokens contradict each other")
+			return cli.Usage(cmd, "use either --dpop or --allow-unbound-tokens, not both")
 		}
 		cli.SetIfChanged(*unbound, &given.DPoPBound, wire.BoolOf(false))
 		req, err := flags.ReadFile(func() (wire.OAuthClientData, error) { return j.ReadClient(ctx, args[0], args[1]) })
@@ -65,7 +65,10 @@ the risk that anyone who steals its tokens can use them.`,
 		case slices.ContainsFunc(req.RedirectURIs, nextURI.MatchString):
 			return cli.UsageError("--redirect-uri takes one URI, but was given a list", "repeat --redirect-uri for each URI; percent-encode a URI that is part of another")
 		case req.AuthMethod == wire.AuthNone && !*unbound && !req.DPoPBound.Value:
-			return cli.UsageError("whoever steals the tokens of a client without a secret can use them", "bind them to the client's key with --dpop, or accept that with --allow-unbound-tokens")
+			return cli.UsageError("a public client needs DPoP, "+
+				"because otherwise anyone who steals its tokens can use them",
+				"add --dpop to bind the tokens to the client's key, "+
+					"or accept the risk with --allow-unbound-tokens")
 		}
 		if err := confirm.Ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
 			return err
@@ -74,6 +77,7 @@ the risk that anyone who steals its tokens can use them.`,
 		if err != nil {
 			return err
 		}
+		c.Announce("saved the client %q of the issuer %q", args[1], args[0])
 		return c.Print(out, clientTable(c, out))
 	})
 }
@@ -96,7 +100,16 @@ func newClientListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printNamesOfIssuer(ctx, c, j, args[0], names)
+
+		summary := cli.Summary{
+			Plural:  "clients",
+			Columns: []string{"name", "grant type", "profile", "auth method"},
+			Read: func(name string) ([]cli.Row, error) {
+				d, err := j.ReadClient(ctx, args[0], name)
+				return cli.SettingRows[wire.OAuthClient](c, d, clientOverlay(d)), err
+			},
+		}
+		return printNamesOfIssuer(ctx, c, j, args[0], names, summary)
 	})
 }
 
@@ -107,8 +120,14 @@ func newClientDeleteCommand(c *cli.Env) *cobra.Command {
 undone. The client's access tokens stay valid until they expire. To revoke them
 too, run "signet jwt revoke ISSUER --client-id NAME".`,
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadClient(ctx, args[0], args[1])
+		const loss = "all of its grants and refresh tokens are lost, so its users must log in again"
+		if err := confirm.AskToDelete(ctx, "client", args[1], loss, readErr); err != nil {
+			return err
+		}
+
 		if err := j.DeleteClient(ctx, args[0], args[1]); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package jwtcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -30,7 +31,8 @@ func profileEffect(ctx context.Context, j client.JWT, issuer, name string, p wir
 func clientEffect(ctx context.Context, j client.JWT, issuer, name string, next wire.OAuthClient) string {
 	old, err := j.ReadClient(ctx, issuer, name)
 	if fields := next.Replaces(old); err == nil && fields != nil {
-		return "this replaces the whole client, which drops or changes what it has in " + strings.Join(fields, ", ")
+		return "this replaces all of the client's settings, and removes or changes values in " +
+			strings.Join(fields, ", ")
 	}
 	return ""
 }
@@ -61,6 +63,47 @@ func rotationEffect(subject string, i wire.IssuerData) string {
 	if signs < 0 {
 		return ""
 	}
-	return subject + " replaces the imported key " + cli.Printable(i.Versions[signs].KID) + " with a generated one, and it can then never sign again; " +
-		"whoever has it on record, and does not fetch the published keys, will refuse the new tokens"
+	return subject + " replaces the imported key " + cli.Printable(i.Versions[signs].KID) + " with a generated one, " +
+		"and the imported key can never sign again; " +
+		"verifiers that don't fetch the JWKS will reject the new tokens"
+}
+
+// stateEffect describes a change to a key version's state, if it can't be undone.
+func stateEffect(ctx context.Context, j client.JWT, issuer, kid, state string) string {
+	key := fmt.Sprintf("the key %q of the issuer %q", kid, issuer)
+	switch strings.ToLower(strings.TrimSpace(state)) {
+	case string(wire.StateDestroyed):
+		return "this permanently destroys " + key + "; Signet can never sign or verify with it again"
+	case string(wire.StateRetired):
+		old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer is asked
+		wasRetired := func(v wire.IssuerVersion) bool { return v.KID == kid && !v.RetirementTime.IsZero() }
+		if !slices.ContainsFunc(old.Versions, wasRetired) {
+			return "this permanently retires " + key + "; it can never sign again"
+		}
+	}
+	return ""
+}
+
+// revokedBy describes what a request revokes.
+func revokedBy(req wire.JWTRevokeRequest) string {
+	var tokens string
+	switch {
+	case req.JTI != "":
+		return fmt.Sprintf("the token with the jti %q", req.JTI)
+	case req.Family != "" || req.SID != "":
+		return fmt.Sprintf("the selected login of %q, and the user's access tokens for that client", req.Subject)
+	case req.Subject != "" && req.ClientID != "":
+		return fmt.Sprintf("any grant of %q to the client %q, with all of its tokens", req.Subject, req.ClientID)
+	case req.Subject != "":
+		tokens = fmt.Sprintf("all tokens of the subject %q", req.Subject)
+	case req.ClientID != "":
+		tokens = fmt.Sprintf("all tokens of the client %q", req.ClientID)
+	default:
+		return "the token"
+	}
+
+	if req.IssuedBefore.Set {
+		tokens += " that were issued before the given time"
+	}
+	return tokens
 }

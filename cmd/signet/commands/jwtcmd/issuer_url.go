@@ -2,6 +2,7 @@ package jwtcmd
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/url"
 	"slices"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -33,6 +36,25 @@ func defaultIssuerURL(ctx context.Context, c *cli.Env, name string) string {
 	return u.Scheme + "://" + strings.ToLower(u.Host) + "/issuers/" + name
 }
 
+// checkAddressList explains why a SIGNET_ADDR with several addresses can't provide an issuer's URL. The URL is
+// permanent, so choosing one of the nodes would make every verifier depend on that node.
+func checkAddressList(name string, req wire.IssuerRequest, imported bool) error {
+	addresses := client.FromEnvironment().Addresses
+	if len(addresses) < 2 || req.Outbound.Value {
+		return nil
+	}
+
+	hint := "the URL can't be changed later, so use a host that reaches any node, such as your load balancer: " +
+		"signet issuer create " + name + " --issuer https://HOST/issuers/" + name
+	switch {
+	case req.Issuer.Value == "" && !imported:
+		return cli.UsageError("--issuer is missing, and has no default because SIGNET_ADDR lists several nodes", hint)
+	case strings.HasPrefix(req.Issuer.Value, savedtext.Getenv("SIGNET_ADDR")):
+		return cli.WithHints(errors.New("--issuer must be one URL, but contains all addresses in SIGNET_ADDR"), hint)
+	}
+	return nil
+}
+
 // issuerOfToken returns the name of the own or foreign issuer that a token's iss names.
 func issuerOfToken(ctx context.Context, cmd *cobra.Command, j client.JWT, token string) (string, error) {
 	var claims *jose.Claims
@@ -41,9 +63,10 @@ func issuerOfToken(ctx context.Context, cmd *cobra.Command, j client.JWT, token 
 		claims, err = jose.ParseClaims(t.Payload)
 	}
 	if err != nil || claims.Issuer == "" {
-		return "", cli.Usage(cmd, "ISSUER is missing, and the token has no iss that can be read here")
+		return "", cli.Usage(cmd, "ISSUER is missing, and the token has no readable iss claim to find it by")
 	}
-	const hint = "finding an issuer by iss needs list and read on jwt/issuers and jwt/foreign; or name it before the token"
+	const hint = "pass the issuer's name before the token; " +
+		"finding it by iss needs list and read on jwt/issuers and jwt/foreign"
 	own, err := j.ListIssuerDetails(ctx)
 	if err != nil {
 		return "", cli.WithHints(err, hint)
@@ -59,5 +82,6 @@ func issuerOfToken(ctx context.Context, cmd *cobra.Command, j client.JWT, token 
 			return name, nil
 		}
 	}
-	return "", cli.UsageError("no issuer that you may read has the iss "+cli.Printable(claims.Issuer), hint)
+	return "", cli.UsageError("none of the issuers that you can read matches the token's iss claim, "+
+		cli.Printable(claims.Issuer), hint)
 }

@@ -68,6 +68,7 @@ profiles of an outbound issuer, whose token format is defined by a third party.`
 		if err != nil {
 			return err
 		}
+		c.Announce("saved the profile %q of the issuer %q", args[1], args[0])
 		return c.Print(out, profileTable(c, out))
 	})
 }
@@ -111,6 +112,7 @@ fields are ` + inLines(profile.Members()),
 		} else if err != nil {
 			return err
 		}
+		c.Announce("updated the profile %q of the issuer %q", args[1], args[0])
 		return c.Print(out, profileTable(c, out))
 	})
 }
@@ -158,7 +160,7 @@ func (in *profileInput) read(ctx context.Context, j client.JWT, args []string) (
 	p.Scopes = append(p.Scopes, in.scopeItems...)
 	if in.noClaims {
 		if p.Claims.Allowed != nil {
-			return p, cli.Usage(in.cmd, "either --allow or --no-claims")
+			return p, cli.Usage(in.cmd, "use either --allow or --no-claims, not both")
 		}
 		p.Claims.Allowed = []string{}
 	}
@@ -176,13 +178,14 @@ func inLines(names []string) string {
 
 // readProfile reads a profile's settings from a file. args are the names of its issuer and itself.
 func readProfile(ctx context.Context, c *cli.Env, j client.JWT, args []string, file string) (wire.Profile, error) {
-	const hint = "see one with: signet profile read ISSUER NAME -o json"
+	const hint = "for an example of the format, run: signet profile read ISSUER NAME -o json"
 	document, err := cli.ReadDocument[readback.Profile](c, file, hint, func() (wire.ProfileData, error) { return j.ReadProfile(ctx, args[0], args[1]) })
 	if err != nil {
 		return wire.Profile{}, err
 	}
 	if document.Merge.Set || document.Clear != nil {
-		return wire.Profile{}, cli.UsageError(cli.InputName(file)+": merge and clear are not settings", "use signet profile update, and its --clear")
+		return wire.Profile{}, cli.UsageError(cli.InputName(file)+": merge and clear are not settings",
+			"to change or reset individual settings, use signet profile update")
 	}
 	p, err := document.Settings()
 	if err != nil {
@@ -209,12 +212,23 @@ func newProfileListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printNamesOfIssuer(ctx, c, j, args[0], names)
+
+		summary := cli.Summary{
+			Plural:  "profiles",
+			Columns: []string{"name", "typ", "ttl", "audience"},
+			Read: func(name string) ([]cli.Row, error) {
+				d, err := j.ReadProfile(ctx, args[0], name)
+				return cli.SettingRows[wire.Profile](c, d.Profile, profileOverlay(d.Profile)), err
+			},
+		}
+		return printNamesOfIssuer(ctx, c, j, args[0], names, summary)
 	})
 }
 
-func printNamesOfIssuer(ctx context.Context, c *cli.Env, j client.JWT, issuer string, names []string) error {
-	return c.PrintNamesOf("issuer", issuer, names, func() error {
+func printNamesOfIssuer(
+	ctx context.Context, c *cli.Env, j client.JWT, issuer string, names []string, summary cli.Summary,
+) error {
+	return c.PrintNamesOf("issuer", issuer, names, summary, func() error {
 		_, err := j.ReadIssuer(ctx, issuer)
 		return err
 	})
@@ -224,14 +238,26 @@ func newProfileDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete ISSUER NAME", Short: "delete a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
 		Long: `Deletes a profile. Tokens already issued from it stay valid until they expire or are
 revoked.`}
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadProfile(ctx, args[0], args[1])
+		const loss = "no more tokens can be issued from it"
+		if err := confirm.AskToDelete(ctx, "profile", args[1], loss, readErr); err != nil {
+			return err
+		}
+
 		if err := j.DeleteProfile(ctx, args[0], args[1]); err != nil {
 			return err
 		}
-		if errors.Is(readErr, client.ErrNotFound) { // only a note, because scripts read the output
-			c.Note("warning: there was no profile named " + cli.Printable(args[1]))
-		}
-		return c.Print(map[string]string{"deleted": args[1]}, cli.Line("deleted: "+cli.Printable(args[1])))
+		return printDeleted(c, "profile", args[1], readErr)
 	})
+}
+
+// printDeleted is like c.PrintDeleted, for the commands whose piped output says "deleted" even for a missing object.
+func printDeleted(c *cli.Env, kind, name string, readErr error) error {
+	if errors.Is(readErr, client.ErrNotFound) && !c.ForPerson() {
+		c.Note("warning: there was no " + kind + " named " + cli.Printable(name))
+		readErr = nil
+	}
+	return c.PrintDeleted(name, kind, readErr)
 }

@@ -56,9 +56,10 @@ func notMounted(err error) bool {
 	return errors.As(err, &refused) && refused.Code == wire.UnsupportedPath
 }
 
-func printDone(c *cli.Env, what, path string) error {
+func printDone(c *cli.Env, what, sentence, path string) error {
 	path = strings.Trim(path, "/") + "/"
-	return c.Print(map[string]string{what: path}, cli.Line(what+": "+cli.Printable(path)))
+	return c.Print(map[string]string{what: path},
+		cli.Outcome(what+": "+cli.Printable(path), "%s %s", sentence, path))
 }
 
 // settingsFlags adds the flags of a mount's settings, and returns a function that reads them.
@@ -98,7 +99,9 @@ requires the sudo capability.`,
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		switch path := strings.Trim(args[0], "/"); {
 		case typ != "" && strings.HasPrefix(path, "auth/") == (typ == "transit"):
-			return cli.Usage(cmd, "the path of an auth method begins with auth/, and that of a transit engine does not")
+			return cli.Usage(cmd,
+				"--type doesn't match the path: an auth method's path must start with auth/, "+
+					"and a transit engine's must not")
 		case typ == "" && slices.Contains([]string{"approle", "kv", "kv-v2", "pki", "userpass", "kubernetes", "oidc"}, path):
 			return cli.UsageError("the argument is a path, not a type: this would enable a transit engine at "+path+"/",
 				"transit is the only engine; for an auth method, see: signet auth enable --help")
@@ -109,7 +112,7 @@ requires the sudo capability.`,
 		if typ == "" {
 			warnOfVaultType(c, strings.Trim(args[0], "/"))
 		}
-		return printDone(c, "enabled", args[0])
+		return printDone(c, "enabled", "enabled the mount", args[0])
 	})
 }
 
@@ -126,7 +129,8 @@ func warnOfVaultType(c *cli.Env, path string) {
 		"rabbitmq radius saml ssh terraform totp transform userpass"
 	name, isAuth := strings.CutPrefix(path, "auth/")
 	if slices.Contains(strings.Fields(types), name) {
-		c.Note("warning: " + name + " is only the path: this is " + map[bool]string{true: "AppRole; --type chooses another method", false: "transit, the only engine that Signet has"}[isAuth])
+		c.Note("warning: " + name + " is only the mount's path; its type is " +
+			map[bool]string{true: "AppRole; --type chooses another method", false: "transit, the only engine that Signet has"}[isAuth])
 	}
 }
 
@@ -143,12 +147,12 @@ func newTuneCommand(c *cli.Env) *cobra.Command {
 
 func tune(ctx context.Context, c *cli.Env, cmd *cobra.Command, m client.Mounts, path string, s wire.MountSettings) error {
 	if !s.Description.Set && !s.TokenType.Set && !s.DefaultLeaseTTL.Set && !s.MaxLeaseTTL.Set && !s.ListingVisibility.Set {
-		return cli.Usage(cmd, "no setting is given")
+		return cli.Usage(cmd, "pass at least one setting to change")
 	}
 	if err := m.Tune(ctx, path, s); err != nil {
 		return err
 	}
-	return printDone(c, "tuned", path)
+	return printDone(c, "tuned", "changed the settings of", path)
 }
 
 func newMoveCommand(c *cli.Env) *cobra.Command {
@@ -158,11 +162,19 @@ func newMoveCommand(c *cli.Env) *cobra.Command {
 Policies aren't updated, so they still refer to the old path. Moving an auth
 method revokes its tokens. Requires the sudo capability.`,
 	}
+	confirm := cli.NewConfirmer(c, cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
+		if isAuthPath(args[0]) {
+			const loss = "moving the auth method %s permanently revokes all tokens that it issued"
+			if err := confirm.Askf(ctx, "yes", loss, args[0]); err != nil {
+				return err
+			}
+		}
+
 		if err := m.Move(ctx, args[0], args[1]); err != nil {
 			return err
 		}
-		return printDone(c, "moved", args[1])
+		return printDone(c, "moved", "moved "+args[0]+" to", args[1])
 	})
 }
 
