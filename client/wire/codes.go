@@ -4,10 +4,10 @@ package wire
 // because the accompanying messages may change.
 type Code string
 
-// Authentication and authorisation errors. Retrying the same request gives the same result.
+// Authentication and authorization errors. Retrying the same request gives the same result.
 const (
-	// PermissionDenied (403): the token is valid, but none of its policies grants this capability
-	// on this path. Check with capabilities-self, and ask for a suitable policy.
+	// PermissionDenied (403): the token is valid, but none of its policies grants this capability on this path. Run
+	// `signet policy check PATH` to see which rule applies.
 	PermissionDenied Code = "permission_denied"
 	// InvalidToken (403, with the words "permission denied"): the token is
 	// missing, malformed, unknown, expired, revoked or used up. Log in again.
@@ -17,9 +17,9 @@ const (
 	TokenNotFound Code = "token_not_found"
 	// TokenNotRenewable (400): the token cannot be renewed; create a new one.
 	TokenNotRenewable Code = "token_not_renewable"
-	// InvalidCredentials (400, 403): a login's credentials are wrong, used up, expired, or not allowed
-	// from this address. The audit record has the cause. The status is 400, except where Vault refuses
-	// a Kubernetes token or an address with 403.
+	// InvalidCredentials (400, 403): a login's credentials are wrong, used up, expired, or not allowed from this
+	// address. The audit record has the cause. As in Vault, the status is 403 for some denied Kubernetes tokens and
+	// client addresses.
 	InvalidCredentials Code = "invalid_credentials"
 	// ApplicationBlocked (403): the credentials are valid, but an operator has blocked their
 	// application. Contact the operator.
@@ -49,7 +49,7 @@ const (
 	// BadSnapshot (400): the upload is damaged, belongs to another cluster, or is not a snapshot;
 	// the message says which.
 	BadSnapshot Code = "bad_snapshot"
-	// UnsupportedPath (404): no such endpoint.
+	// UnsupportedPath (404): the endpoint doesn't exist, or nothing is mounted at this path.
 	UnsupportedPath Code = "unsupported_path"
 	// MethodNotAllowed (405): the endpoint does not support this method.
 	MethodNotAllowed Code = "method_not_allowed"
@@ -59,12 +59,12 @@ const (
 	BodyTooLarge Code = "body_too_large"
 	// NamespaceUnsupported (400): the request names a namespace other than root.
 	NamespaceUnsupported Code = "namespace_unsupported"
-	// WrappingUnsupported (400): the response cannot be wrapped: the endpoint does not allow it, the
-	// response is too large, or too many wait to be unwrapped.
+	// WrappingUnsupported (400): the response can't be wrapped, because the endpoint doesn't allow it, the response
+	// is too large, or too many responses are waiting to be unwrapped.
 	WrappingUnsupported Code = "wrapping_unsupported"
 )
 
-// Key, issuer and policy errors.
+// Key, issuer, and policy errors.
 const (
 	// KeyNotFound (404 on GET, otherwise 400): no key has this name.
 	KeyNotFound Code = "key_not_found"
@@ -75,7 +75,8 @@ const (
 	// KeyDeleted (404 on GET, otherwise 400): the key is deleted but not yet destroyed. Undelete
 	// it, or wait until it is destroyed.
 	KeyDeleted Code = "key_deleted"
-	// DeletionNotAllowed (400): set deletion_allowed in the configuration first.
+	// DeletionNotAllowed (400): the object is protected from deletion. Set deletion_allowed in its configuration
+	// first.
 	DeletionNotAllowed Code = "deletion_not_allowed"
 	// ExportRefused (400): the request tries to export a key, back it up in plaintext, or enable
 	// either feature. Private keys can never be exported.
@@ -84,8 +85,8 @@ const (
 	VersionTooNew Code = "version_too_new"
 	// VersionTooOld (400): the version is below the key's configured minimum.
 	VersionTooOld Code = "version_too_old"
-	// EncryptionsSpent (400): the key version has reached its safe limit of encryptions; rotate the
-	// key.
+	// EncryptionsSpent (400): the key version can't encrypt, because it has reached its safe limit of encryptions or
+	// was restored from a backup. Rotate the key.
 	EncryptionsSpent Code = "encryptions_spent"
 	// BadCiphertext (400): the ciphertext is malformed, altered or from another key, or the
 	// associated data does not match.
@@ -112,8 +113,7 @@ const (
 	WrongClient Code = "wrong_client"
 	// IssuerNotFound (404 on GET, otherwise 400): no issuer has this name.
 	IssuerNotFound Code = "issuer_not_found"
-	// ProfileNotFound (404 on GET, otherwise 400): the issuer has no profile of this
-	// name.
+	// ProfileNotFound (404 on GET, otherwise 400): the issuer has no profile with this name.
 	ProfileNotFound Code = "profile_not_found"
 	// NoSigningKey (400): the issuer has no active key version. Rotate the issuer, or resume the
 	// suspended version.
@@ -140,43 +140,46 @@ const (
 	PolicyProtected Code = "policy_protected"
 )
 
-// Refusals of an issuer's token endpoint (400). Each is also the "error" of the OAuth response (RFC
-// 6749, section 5.2).
+// OAuth errors. An issuer's token endpoint also returns these codes in the "error" field of its response
+// (RFC 6749, section 5.2).
 const (
-	// InvalidGrant: the code or refresh token is unknown, expired, revoked, reused or another
-	// client's, or the code_verifier or redirect_uri is wrong. The user has to log in again.
+	// InvalidGrant: the code or refresh token is unknown, expired, revoked, already used, or issued to another
+	// client, or the code_verifier or redirect_uri is wrong. The user has to log in again.
 	InvalidGrant Code = "invalid_grant"
-	// InvalidScope: the scope exceeds that of the grant or the profile, or none of it is left.
+	// InvalidScope: the grant or the profile doesn't allow the requested scope, or the profile no longer allows any
+	// of the granted scopes.
 	InvalidScope Code = "invalid_scope"
 	// InvalidTarget: the resource is not an audience of the grant or the profile (RFC 8707).
 	InvalidTarget Code = "invalid_target"
-	// UnauthorizedClient: the client's record or policies do not allow this grant type.
+	// UnauthorizedClient: the client's settings or policies don't allow this grant type.
 	UnauthorizedClient Code = "unauthorized_client"
 	// UnsupportedGrantType: the grant_type is not authorization_code, refresh_token or
 	// client_credentials.
 	UnsupportedGrantType Code = "unsupported_grant_type"
-	// InvalidDPoPProof: the header DPoP is missing or invalid, or its proof was used before (RFC 9449,
-	// section 5).
+	// InvalidDPoPProof: the DPoP header is missing or invalid, or its proof was already used (RFC 9449, section 5).
 	InvalidDPoPProof Code = "invalid_dpop_proof"
-	// UseDPoPNonce: the proof is not fresh by the server's clock. Repeat the request with a proof that has
-	// the nonce of the header DPoP-Nonce (RFC 9449, section 8).
+	// UseDPoPNonce: the proof's time is too far from the server's clock. Retry with a new proof that includes the
+	// nonce from the DPoP-Nonce header (RFC 9449, section 8).
 	UseDPoPNonce Code = "use_dpop_nonce"
 )
 
-// ClusterLevel (400): a node runs a build that does not support this feature, or a joining node's
-// build is too old. The message lists the nodes to upgrade. Nothing was changed.
-const ClusterLevel Code = "cluster_level"
+// Cluster state errors. The request needs a feature or a Raft index that the cluster doesn't have.
+const (
+	// ClusterLevel (400): a node runs a build that does not support this feature, or a joining node's
+	// build is too old. The message lists the nodes to upgrade. Nothing was changed.
+	ClusterLevel Code = "cluster_level"
+	// IndexUnknown (412): the request's X-Signet-Index header names a Raft index that the cluster has
+	// not reached. The index was lost in a recovery or restore, or comes from another cluster. Resend
+	// the request without the header. Nothing was changed.
+	IndexUnknown Code = "index_unknown"
+)
 
-// IndexUnknown (412): the request's X-Signet-Index header names a raft index that the cluster has
-// not reached. The index was lost in a recovery or restore, or comes from another cluster. Resend
-// the request without the header. Nothing was changed.
-const IndexUnknown Code = "index_unknown"
-
-// Init and unseal errors (400). A rejected share does not count towards the unseal threshold.
+// Initialization and unseal errors. A rejected share does not count toward the unseal threshold.
 const (
 	// AlreadyInitialized: the server can be initialized only once.
 	AlreadyInitialized Code = "already_initialized"
-	// NotInitialized: run init first. The status is 503 except on unseal and verify-share.
+	// NotInitialized: the node isn't initialized. Run `signet operator init`, or join the node to a cluster. The
+	// status is 400 on unseal and verify-share.
 	NotInitialized Code = "not_initialized"
 	// SealUnavailable (502): an auto-unseal provider failed during init or a seal migration; the
 	// message includes its error. Nothing was changed.
@@ -198,39 +201,39 @@ const (
 	ShareWrong Code = "share_wrong"
 	// ShareRepeated: the share was already submitted; submit a different one.
 	ShareRepeated Code = "share_repeated"
-	// CeremonyRunning: this node already has a ceremony of this kind; continue it or cancel it.
+	// CeremonyRunning: a rekey or root token generation is already in progress on this node. Finish it or cancel it.
 	CeremonyRunning Code = "ceremony_running"
-	// CeremonyNonce: this node has no ceremony with this nonce. It was cancelled, has ended, or runs
-	// at another node.
+	// CeremonyNonce: no rekey or root token generation with this nonce is in progress on this node. It was canceled,
+	// has finished or expired, or is running on another node.
 	CeremonyNonce Code = "ceremony_nonce"
 )
 
-// The server is temporarily unavailable. The request had no effect and can be retried after
+// Temporary errors. The request had no effect and can be retried after
 // Retry-After; see [Code.NothingHappened].
 const (
-	// Sealed (503): an operator has to unseal the node.
+	// Sealed (503): the node is sealed. An operator has to run `signet operator unseal`.
 	Sealed Code = "sealed"
 	// NoLeader (503): an election is in progress, or the cluster has lost its quorum.
 	NoLeader Code = "no_leader"
-	// NotAdmitted (502): the joining node could not reach the cluster, or the cluster cannot admit
-	// it now; the message says which. The node has not joined.
+	// NotAdmitted (502): the node didn't join, because it couldn't reach the cluster or the cluster can't add it
+	// now. The message says which.
 	NotAdmitted Code = "not_admitted"
-	// NoLease (503): the node is not currently allowed to serve requests, for example because its
-	// lease from the leader has expired. Any result it had computed was withheld.
+	// NoLease (503): the node can't handle requests right now, usually because it has lost contact with the leader.
+	// Retry, or use another node.
 	NoLease Code = "no_lease"
 	// AuditUnavailable (503): the audit log cannot be written (disk full or hung, directory missing), and
 	// every operation needs an audit record.
 	AuditUnavailable Code = "audit_unavailable"
-	// AuditContradicted (409): a record cannot be proved, because the node's files differ from the
-	// checkpoint of its audit log.
+	// AuditContradicted (409): the node can't prove that a record is in its audit log, because the log's files don't
+	// match the signed checkpoint. Retrying doesn't help. Run `signet audit verify`.
 	AuditContradicted Code = "audit_contradicted"
 	// StorageFull (503): the data directory's disk is almost full. Signing still works, and writes
 	// resume automatically when there is space.
 	StorageFull Code = "storage_full"
 	// Overloaded (503): too many requests or request bodies are in flight, or the request waited too long for CPU time.
 	Overloaded Code = "overloaded"
-	// IssuerUnavailable (503): the node lacks the token's key, and cannot fetch the keys of the foreign
-	// issuer. The token was not judged. Retry the request.
+	// IssuerUnavailable (503): the token couldn't be verified, because the node can't fetch the keys of the foreign
+	// issuer (an external identity provider). Retry the request.
 	IssuerUnavailable Code = "issuer_unavailable"
 	// ClientLeft (503): the client disconnected during a batch, or while its request waited for CPU time.
 	// Retry the request.
@@ -239,7 +242,7 @@ const (
 	RateLimited Code = "rate_limited"
 )
 
-// Unknown outcomes, idempotency conflicts and internal errors.
+// Unknown outcomes, idempotency conflicts, and internal errors.
 const (
 	// OutcomeUnknown (409): the write was started and may or may not take effect. Read the resource
 	// to check before retrying.
@@ -247,9 +250,9 @@ const (
 	// IdempotencyMismatch (409): the idempotency key was already used for a different request. Use
 	// a new key for each request.
 	IdempotencyMismatch Code = "idempotency_mismatch"
-	// IdempotencySpent (409): the request was already executed, and the token or secret ID it
-	// created cannot be shown again. If that credential was lost, revoke or destroy it with the
-	// accessor in the response. The code or tokens of a user's login have none: log the user in again.
+	// IdempotencySpent (409): the request already succeeded, and the token or secret ID that it created can't be
+	// shown again. If you lost it, revoke or destroy it with the accessor in the response. OAuth codes and tokens
+	// have no accessor, so log the user in again.
 	IdempotencySpent Code = "idempotency_spent"
 	// Internal (500): a server error; search the server log for the request ID. The request may or may not
 	// have taken effect.

@@ -107,15 +107,26 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 
 const errorsHead = `# Error codes
 
-Generated from the codes of the server: ` + "`scripts/generate`" + `.
+This page is generated from the server's source by ` + "`scripts/generate`" + `.
 
-Every response with status 400 and above has ` + "`errors`" + ` (human-readable messages, which may change), ` + "`code`" + ` (stable, for programs) and ` + "`request_id`" + `, which also appears in the audit record.
+Every response with status 400 and above has ` + "`errors`" + ` (human-readable messages, which may change), ` + "`code`" + ` (a stable value for clients to check), and ` + "`request_id`" + `, which also appears in the audit record.
 If one field of the request caused the error, ` + "`field`" + ` has its name.
 A JWT that does not verify is not an error: the [JWT reference](jwt-reference.md#verification-failure-reasons) lists those reasons.
 `
 
 // codeLink matches Go doc links, which are removed from the generated page.
 var codeLink = regexp.MustCompile(`; see \[[^\]]*\]`)
+
+// groupHead starts the section for a group of codes. The first sentence of the group's comment is the heading.
+func groupHead(comment string) string {
+	title, introduction, _ := strings.Cut(codeLink.ReplaceAllString(comment, ""), ".")
+
+	head := "\n## " + title + "\n\n"
+	if introduction != "" {
+		head += strings.TrimSpace(introduction) + "\n\n"
+	}
+	return head + "| Code | HTTP status | Meaning |\n|---|---|---|\n"
+}
 
 func TestReferenceOfErrors(t *testing.T) {
 	t.Parallel()
@@ -126,7 +137,7 @@ func TestReferenceOfErrors(t *testing.T) {
 	for _, c := range src.codes {
 		if c.group != group && c.group != "" {
 			group = c.group
-			fmt.Fprintf(&out, "\n%s\n\n| code | status | |\n|---|---|---|\n", codeLink.ReplaceAllString(group, ""))
+			out.WriteString(groupHead(group))
 		}
 		status, doc := c.documented()
 		if status == "" {
@@ -136,6 +147,7 @@ func TestReferenceOfErrors(t *testing.T) {
 			}
 			status = src.sentinels[i].status
 		}
+		doc = strings.ToUpper(doc[:1]) + doc[1:]
 		fmt.Fprintf(&out, "| `%s` | %s | %s |\n", c.name, status, strings.ReplaceAll(doc, "|", "\\|"))
 	}
 	generated(t, "docs/errors.md", out.String())
