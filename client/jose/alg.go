@@ -127,7 +127,7 @@ func (a Alg) Check(h *Header) error {
 // checkKeyType returns ErrKeyUse if the key type or curve does not match the algorithm.
 func (a Alg) checkKeyType(kty, crv string) error {
 	if !a.Known() || a.Kty() != kty || a.Crv() != "" && a.Crv() != crv {
-		return fmt.Errorf("%w: alg %s is not for a %s key", ErrKeyUse, string(a), kty)
+		return fmt.Errorf("%w: alg %s can't be used with a %s key", ErrKeyUse, string(a), kty)
 	}
 	return nil
 }

@@ -21,12 +21,13 @@ var (
 	// reason.
 	ErrJWK = errors.New("invalid jwk")
 	// ErrPrivateMember means a private or symmetric key was given instead of a public one.
-	ErrPrivateMember = errors.New("the jwk holds a private or symmetric key: send only its public members, and replace the key, since it has been sent")
+	ErrPrivateMember = errors.New("the JWK contains a private or symmetric key: send only its public fields, and " +
+		"replace the key, because it has been exposed")
 	// ErrUnsupportedKey means the JWK has an unsupported kty, crv or alg. Such keys are skipped in
 	// a set (RFC 7517, section 5).
 	ErrUnsupportedKey = errors.New("unsupported jwk")
 	// ErrKeyUse means the key's type, alg, use or key_ops does not permit the operation.
-	ErrKeyUse = errors.New("the key is not for this use")
+	ErrKeyUse = errors.New("the key can't be used for this operation")
 )
 
 func malformed(why string) error { return fmt.Errorf("%w: %s", ErrMalformed, why) }

@@ -83,7 +83,7 @@ func readJWK(raw []byte) (*members, error) {
 	case err != nil:
 		return nil, err
 	case !known:
-		return nil, badJWK("it is not one JSON object in UTF-8 with distinct names")
+		return nil, badJWK("it must be one JSON object in UTF-8, without duplicate fields")
 	case m.KTY == "":
 		return nil, badJWK("it has no kty")
 	}

@@ -27,7 +27,7 @@ func ParseForeignJWK(raw []byte) (*JWK, error) {
 	}
 	var m foreignMembers
 	if json.Unmarshal(raw, &m) != nil || m == nil {
-		return nil, badJWK("it is not one JSON object in UTF-8 with distinct names")
+		return nil, badJWK("it must be one JSON object in UTF-8, without duplicate fields")
 	}
 	maps.DeleteFunc(m, func(_ string, value any) bool {
 		list, isList := value.([]any)

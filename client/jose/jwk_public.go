@@ -55,7 +55,7 @@ func (m *members) ec() (any, error) {
 	}
 	size := (curve.Params().BitSize + 7) / 8
 	if len(m.x) != size || len(m.y) != size {
-		return nil, badJWK("x and y do not have the full length of the curve")
+		return nil, badJWK("x or y has the wrong length for the curve")
 	}
 	point := append(append([]byte{4}, m.x...), m.y...)
 	key, err := ecdsa.ParseUncompressedPublicKey(curve, point)

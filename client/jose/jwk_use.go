@@ -24,7 +24,7 @@ func (p *Params) checkConsistent() error {
 	case p.Alg != "" && !signs && !encrypts:
 		return unsupportedKey("its alg is not supported")
 	case signs && Alg(p.Alg).checkKeyType(p.KTY, p.Crv) != nil, encrypts && !encryptsWith(p.Alg, p.KTY):
-		return badJWK("its alg is not for its kty and crv")
+		return badJWK("its alg doesn't match its kty and crv")
 	case signs && p.Use != "" && p.Use != "sig", encrypts && p.Use != "" && p.Use != "enc":
 		return badJWK("its use contradicts its alg")
 	}
@@ -78,7 +78,7 @@ func (p *Params) CheckDecrypt(alg KeyAlg, enc Enc) error {
 
 func (p *Params) checkCrypt(alg KeyAlg, ops ...string) error {
 	if kty := alg.kty(); kty == "" || kty != p.KTY {
-		return fmt.Errorf("%w: alg %s is not for a %s key", ErrKeyUse, string(alg), p.KTY)
+		return fmt.Errorf("%w: alg %s can't be used with a %s key", ErrKeyUse, string(alg), p.KTY)
 	}
 	return p.check("enc", string(alg), ops...)
 }
@@ -86,11 +86,11 @@ func (p *Params) checkCrypt(alg KeyAlg, ops ...string) error {
 func (p *Params) check(use, alg string, ops ...string) error {
 	switch {
 	case p.Alg != "" && p.Alg != alg:
-		return fmt.Errorf("%w: it is bound to another alg", ErrKeyUse)
+		return fmt.Errorf("%w: it is restricted to another alg", ErrKeyUse)
 	case p.Use != "" && p.Use != use:
 		return fmt.Errorf("%w: its use is not %s", ErrKeyUse, use)
 	case p.KeyOps != nil && !slices.ContainsFunc(p.KeyOps, func(op string) bool { return slices.Contains(ops, op) }):
-		return fmt.Errorf("%w: its key_ops lack %s", ErrKeyUse, ops[0])
+		return fmt.Errorf("%w: its key_ops field doesn't include %s", ErrKeyUse, ops[0])
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 // type, and ErrKeyUse if the key does not match alg.
 func PublicJWK(spki []byte, alg Alg, kid string) ([]byte, error) {
 	if alg.Symmetric() {
-		return nil, fmt.Errorf("%w: the key of alg %s is not published", ErrKeyUse, string(alg))
+		return nil, fmt.Errorf("%w: alg %s has no public key to publish", ErrKeyUse, string(alg))
 	}
 	k, err := encodeKey(spki)
 	if err != nil {
@@ -28,7 +28,7 @@ func PublicJWK(spki []byte, alg Alg, kid string) ([]byte, error) {
 		return nil, err
 	}
 	if k.alg != "" && k.alg != string(alg) {
-		return nil, fmt.Errorf("%w: alg %s is not for an %s key", ErrKeyUse, string(alg), k.alg)
+		return nil, fmt.Errorf("%w: alg %s can't be used with an %s key", ErrKeyUse, string(alg), k.alg)
 	}
 	return k.write(string(alg), kid, "sig"), nil
 }
@@ -40,7 +40,7 @@ func RecipientJWK(spki []byte, alg KeyAlg, kid string) ([]byte, error) {
 		return nil, err
 	}
 	if kty := alg.kty(); kty == KtyOct || kty != k.KTY {
-		return nil, fmt.Errorf("%w: alg %s is not for a %s key", ErrKeyUse, string(alg), k.KTY)
+		return nil, fmt.Errorf("%w: alg %s can't be used with a %s key", ErrKeyUse, string(alg), k.KTY)
 	}
 	return k.write(string(alg), kid, "enc"), nil
 }

@@ -54,7 +54,8 @@ func ReadJWKS(raw []byte) ([]Entry, error) {
 	}
 	keys, ok := SplitJWKS(raw)
 	if !ok || len(keys) > maxJWKs {
-		return nil, badJWK("the set is not one JSON object in UTF-8 with distinct names and an array of at most 100 keys")
+		return nil, badJWK("the JWKS must be one JSON object in UTF-8, without duplicate fields, and with an array " +
+			"of at most 100 keys")
 	}
 	var entries []Entry
 	for _, key := range keys {
@@ -76,7 +77,7 @@ func checkSet(entries []Entry) error {
 		case e.KID != "" && kids[e.KID]:
 			return badJWK("two keys in the set have the same kid")
 		case (e.KTY == KtyOct) != (entries[0].KTY == KtyOct):
-			return badJWK("the set holds symmetric and asymmetric keys")
+			return badJWK("the JWKS mixes symmetric and asymmetric keys")
 		}
 		kids[e.KID] = true
 	}

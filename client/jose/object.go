@@ -16,7 +16,7 @@ func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error
 	}
 	known, err := readObject(raw, maxHeaderDepth, member)
 	if !known && err == nil {
-		err = malformed("its header is not one JSON object in UTF-8 with distinct names")
+		err = malformed("its header must be one JSON object in UTF-8, without duplicate fields")
 	}
 	return err
 }

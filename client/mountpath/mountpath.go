@@ -83,17 +83,19 @@ func cut(path string, from int, begins func(string) bool) (mount, rest string, o
 func Check(path string) error {
 	below, isAuth := strings.CutPrefix(path, "auth/")
 	if len(path) > MaxLength {
-		return fmt.Errorf("a mount's path has at most %d characters", MaxLength)
+		return fmt.Errorf("a mount's path can have at most %d characters", MaxLength)
 	}
 	segments := strings.Split(below, "/")
 	for i, word := range segments {
 		switch {
 		case !ValidName(word):
-			return errors.New("each part of a mount's path has 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit")
+			return errors.New("each part of a mount's path must have 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' " +
+				"and '-', starting with a letter or a digit")
 		case i == 0 && (isAuth && (word == "token" || word == "auth") || !isAuth && Reserved(word)):
 			return fmt.Errorf("paths that begin with %s/ are reserved; choose another name", word)
 		case i > 0 && (word == "tune" || isAuth && beginsAppRole(word) || !isAuth && beginsTransit(word)):
-			return fmt.Errorf("%q names an endpoint and can only be the first part of a mount's path; write it as in %s-%s", word, segments[i-1], word)
+			return fmt.Errorf("%q is the name of an endpoint, so it can only be the first part of a mount's path; "+
+				"write it as in %s-%s", word, segments[i-1], word)
 		}
 	}
 	return nil

@@ -19,7 +19,7 @@ func (p *Profile) Settings() (wire.Profile, error) {
 	case p.Nested == nil:
 		return p.Profile, nil
 	case !reflect.ValueOf(p.Profile).IsZero():
-		return wire.Profile{}, errors.New("there are settings both in 'profile' and beside it: move them all into 'profile'")
+		return wire.Profile{}, errors.New("there are settings both inside and outside 'profile': move them all into 'profile'")
 	}
 	return *p.Nested, nil
 }

@@ -39,7 +39,8 @@ func CheckPrivate(path string, info os.FileInfo) error {
 }
 
 // errPEMAsPath takes the place of an error that would quote the path, and with it a private key.
-var errPEMAsPath = errors.New("the value is PEM text, but the path of a file is wanted: save the text to a file, and give its path")
+var errPEMAsPath = errors.New("the value is PEM text, but the path of a file is expected: save the text to a file, " +
+	"and give its path")
 
 // ReadPEM reads a file and normalises it with [PEM]. It fails only if the file cannot be read.
 func ReadPEM(path string) ([]byte, error) {

@@ -81,19 +81,19 @@ func describeSyntaxError(text []byte, at int) string {
 	before := bytes.TrimRightFunc(text[:at], unicode.IsSpace)
 	switch r, _ := utf8.DecodeRune(rest); {
 	case (r == '}' || r == ']') && bytes.HasSuffix(before, []byte(",")):
-		return fmt.Sprintf("the comma before %c is one too many", r)
+		return fmt.Sprintf("remove the trailing comma before %c", r)
 	case r == '“' || r == '”' || r == '„' || r == '‟':
-		return `a curly quote: JSON wants straight ones, "`
+		return "replace the curly quote with a straight one (\")"
 	case r == '\'' || r == '‘' || r == '’':
 		return `strings need double quotes, ", not single quotes`
 	case r == '`':
 		return "remove the lines with ```, which are Markdown"
 	case r == '#' || r == '/':
-		return "JSON has no comments"
+		return "JSON doesn't allow comments"
 	case text[min(at, len(text)-1)] == '\n' || text[min(at, len(text)-1)] == '\r':
 		return `a quote is missing, or a line break in a string must be written as \n`
 	case bytes.HasPrefix(rest, []byte("True")), bytes.HasPrefix(rest, []byte("False")), bytes.HasPrefix(rest, []byte("None")):
-		return "write true, false and null as JSON does"
+		return "true, false, and null must be spelled this way, in lowercase"
 	case unicode.IsLetter(r) || r == '_':
 		return "names and strings need double quotes"
 	case r == '"':

@@ -15,7 +15,7 @@ import (
 const Redacted = "[redacted]"
 
 // ErrNotForLogs is returned when a [Secret] or [Bytes] is encoded with encoding/json or as text.
-var ErrNotForLogs = errors.New("this value holds a secret and is encoded only as part of a wire message")
+var ErrNotForLogs = errors.New("this value contains a secret, so it can be encoded only as part of an API request or response")
 
 // Secret holds a token or an unseal share, which may be sent in a message but never printed or
 // logged. In JSON, null is the same as an absent field, but "" counts as present.

@@ -88,7 +88,8 @@ func applyApplication(r *wire.ApplicationRequest, a *authstate.Application) erro
 		}
 		for name := range r.Metadata {
 			if name == "" || !validSuffix(name) {
-				return field.Errorf("metadata", "metadata: a name must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit, so that templates can refer to it")
+				return field.Errorf("metadata", "metadata: a name must be 1 to 128 characters of a-z, A-Z, 0-9, "+
+					"'.', '_' and '-', starting with a letter or a digit, so that templates can refer to it")
 			}
 		}
 		a.Metadata = maps.Clone(r.Metadata)
@@ -101,7 +102,7 @@ func checkText(name, text string, limit int) error {
 	case len(text) > limit:
 		return field.Errorf(name, "%s must be at most %d bytes, not %d", name, limit, len(text))
 	case gate.LooksSecret(text):
-		return field.Errorf(name, "%s looks like a token, a secret id or a share, and is stored and shown in clear", name)
+		return field.Errorf(name, "%s looks like a token, a secret ID or a share, and is stored and shown in plaintext", name)
 	}
 	return nil
 }
@@ -141,7 +142,8 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation, name 
 		a.Record.Fields = map[string]string{"application": cmd.Name}
 		if cmd.Blocked {
 			if strings.TrimSpace(cmd.Reason) == "" {
-				return nil, field.Errorf("reason", "'reason' is missing: it is shown to the blocked application's clients")
+				return nil, field.Errorf("reason", "'reason' is missing: give a reason, which is shown to the "+
+					"blocked application's clients")
 			}
 			if err := checkText("reason", cmd.Reason, maxReason); err != nil {
 				return nil, err

@@ -73,7 +73,8 @@ func (s *Service) OpenSession(ctx context.Context, c *node.Call, own bool) (cred
 func checkSessionParent(c *node.Call, own bool) error {
 	switch {
 	case c.UseConsumed:
-		return errs.Errorf(errs.BadRequest, "a token with num_uses cannot open a console session, which would bypass its limit; this request was one of its uses")
+		return errs.Errorf(errs.BadRequest, "a token with num_uses cannot open a console session, which would "+
+			"bypass its limit; this request consumed one use")
 	case c.Token.Batch() != nil:
 		return errs.Errorf(errs.BadRequest, "a batch token cannot open a console session; use a service token")
 	case c.Token.IsSession():

@@ -16,7 +16,7 @@ import (
 
 // CutByMount returns the warning for a lifetime that exceeds what the auth method m allows.
 func CutByMount(name string, asked time.Duration, m *mounts.Mount) string {
-	return fmt.Sprintf("%s of %s is cut to %s, the max_lease_ttl of %s; tune that auth method to allow more", name, asked, LongestTTL(m), m.Name())
+	return fmt.Sprintf("%s of %s is capped at %s, the max_lease_ttl of %s; tune that auth method to allow more", name, asked, LongestTTL(m), m.Name())
 }
 
 // lifetimeWarnings names the lifetimes of a role at m that its tokens will not get.
@@ -25,7 +25,7 @@ func lifetimeWarnings(r *authstate.TokenSettings, m *mounts.Mount) (out []string
 	if r.Period != 0 {
 		name, granted = "token_period", r.Period
 		if r.TTL != 0 {
-			out = append(out, "token_ttl has no effect beside token_period, which is the lifetime of a periodic token")
+			out = append(out, "token_ttl has no effect when token_period is set, because the period is the token's TTL")
 		}
 	}
 	limitName, limit := "token_max_ttl", r.MaxTTL
@@ -34,7 +34,7 @@ func lifetimeWarnings(r *authstate.TokenSettings, m *mounts.Mount) (out []string
 	}
 	switch longest := LongestTTL(m); {
 	case limit != 0 && granted > limit && clock.Seconds(limit) <= longest:
-		out = append(out, fmt.Sprintf("%s of %s is cut to the %s of %s", name, clock.Seconds(granted), limitName, clock.Seconds(limit)))
+		out = append(out, fmt.Sprintf("%s of %s is capped at the %s of %s", name, clock.Seconds(granted), limitName, clock.Seconds(limit)))
 	case clock.Seconds(granted) > longest:
 		out = append(out, CutByMount(name, clock.Seconds(granted), m))
 	}
@@ -42,7 +42,8 @@ func lifetimeWarnings(r *authstate.TokenSettings, m *mounts.Mount) (out []string
 	case r.Period == 0 && clock.Seconds(r.ExplicitMax) > LongestTTL(m):
 		out = append(out, CutByMount("token_explicit_max_ttl", clock.Seconds(r.ExplicitMax), m))
 	case r.Period != 0 && r.MaxTTL >= r.Period && r.ExplicitMax == 0:
-		out = append(out, "token_max_ttl does not end a periodic token, which lives as long as it is renewed; token_explicit_max_ttl does")
+		out = append(out, "token_max_ttl does not limit a periodic token, which can be renewed forever; set "+
+			"token_explicit_max_ttl to limit it")
 	}
 	return out
 }
@@ -60,7 +61,8 @@ func warnOfParent(c *node.Call, parent []byte, expire int64) {
 		}
 	}
 	if time.Duration(expire-end) > parentSlack {
-		c.Warnf("the token ends with its parent, in %s unless that is renewed; only an orphan outlives its creator", time.Duration(end-c.Now()).Round(time.Second))
+		c.Warnf("the token expires with its parent, in %s unless the parent is renewed; create an orphan token if "+
+			"it must last longer", time.Duration(end-c.Now()).Round(time.Second))
 	}
 }
 
@@ -78,7 +80,7 @@ func FractionWarnings(req any) (warnings []string) {
 	for i := range v.NumField() {
 		if d, ok := reflect.TypeAssert[wire.Duration](v.Field(i)); ok && d.Value%time.Second != 0 {
 			name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
-			warnings = append(warnings, fmt.Sprintf("%s of %s counts as %s: lifetimes are in whole seconds", name, d.Value, field.WholeSeconds(d.Value)))
+			warnings = append(warnings, fmt.Sprintf("%s of %s is rounded to %s: lifetimes are in whole seconds", name, d.Value, field.WholeSeconds(d.Value)))
 		}
 	}
 	return warnings

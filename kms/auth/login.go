@@ -101,7 +101,8 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	return token, infoOf(issued, c.Now()), nil
 }
 
-var errLowSpace = errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
+var errLowSpace = errs.Errorf(errs.AuditUnavailable, "logins are disabled because the disk of the audit log is "+
+	"almost full; existing tokens still work")
 
 // CheckSpace returns errs.AuditUnavailable if the audit disk is nearly full. No credentials are checked
 // then, so that unauthenticated clients cannot fill it.

@@ -26,7 +26,8 @@ func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *mounts.Mount,
 	// Make the token first, so that one that is too long consumes no use.
 	token, opened, err := s.node.NewBatchToken(c, &record, l.Role.Name)
 	if l.Role.Uses != 0 {
-		err = errs.Errorf(errs.BadRequest, "the auth method issues batch tokens, which cannot count the role's token_num_uses; tune its token_type, or change the role")
+		err = errs.Errorf(errs.BadRequest, "the auth method issues batch tokens, which don't support the role's "+
+			"token_num_uses; tune its token_type, or change the role")
 	}
 	if err != nil {
 		s.node.Reject(c.Origin, c, err)

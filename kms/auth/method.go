@@ -65,7 +65,8 @@ func (s *Service) Mount(c *node.Call, method Method, path string) (*mounts.Mount
 		c.UsesMount(m)
 		return m, nil
 	}
-	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method is enabled at %s/, or not one with this endpoint; the types are %s",
+	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method is enabled at %s/ that has this "+
+		"endpoint; the supported types are %s",
 		gate.ScrubPath(path), strings.Join(s.Types(), ", "))
 }
 

@@ -33,11 +33,11 @@ func (ref TokenRef) flaw(c *node.Call) string {
 	case ref.Accessor != "" && credential.HasForm(ref.Accessor, credential.FormAccessor):
 		return ""
 	case ref.Accessor == " ":
-		return "is missing: name it in 'accessor'"
+		return "is missing: send it in 'accessor'"
 	case ref.Accessor != "":
-		return cmp.Or(credential.Misplaced(ref.Accessor, credential.FormAccessor), "does not have the 24 letters and digits of an accessor")
+		return cmp.Or(credential.Misplaced(ref.Accessor, credential.FormAccessor), "is not an accessor, which has 24 letters and digits")
 	case text == "":
-		return "is missing: name it in 'token'; an accessor goes to the endpoint that ends in -accessor"
+		return "is missing: send it in 'token'; if you have an accessor, use the endpoint that ends in -accessor"
 	case credential.ValidToken(c.View.Cluster.TokenKey, text):
 		return ""
 	}

@@ -250,7 +250,7 @@ func explain(s *state.State, names []string, path string, need policy.Capability
 	}
 	out := policy.Explain(parsed, path, need)
 	if err != nil {
-		out.Reason = "nothing is allowed, since a policy was written by another build and does not parse in this one: " + err.Error()
+		out.Reason = "all access is denied, because this version of Signet can't parse a policy that another version wrote: " + err.Error()
 	}
 	switch len(missing) {
 	case 0:
@@ -291,7 +291,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 			return fmt.Errorf("%w: 'paths' is missing", errs.BadRequest)
 		}
 		if len(paths) > maxCheckedPaths {
-			return fmt.Errorf("%w: 'paths' holds %d paths; at most %d are allowed per request", errs.BadRequest, len(paths), maxCheckedPaths)
+			return fmt.Errorf("%w: 'paths' contains %d paths; at most %d are allowed per request", errs.BadRequest, len(paths), maxCheckedPaths)
 		}
 		for _, p := range paths {
 			if len(p) > maxCheckedPath {

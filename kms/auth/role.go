@@ -53,7 +53,7 @@ func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admissio
 		return field.Errorf("token_period", "token_period must be at most %s, not %s; tune the max_lease_ttl of %s to allow more", longest, period, m.Name())
 	}
 	if clock.Seconds(r.MaxTTL) > longest {
-		c.Warnf("token_max_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest)
+		c.Warnf("token_max_ttl exceeds the auth method's maximum TTL of %s; tokens are capped at that", longest)
 	}
 	c.WarnMinor(lifetimeWarnings(r, m)...)
 	warnOfMountType(c, r, m)

@@ -131,7 +131,7 @@ func checkBatchLevel(ctx context.Context, s *Service, c *node.Call) error {
 		return fmt.Errorf("batch tokens are not available yet: %w", err)
 	}
 	// The level has risen since the request began.
-	return errs.Stale(errs.Errorf(errs.ClusterLevel, "batch tokens need feature level %d of the cluster", stored.VaultLevel))
+	return errs.Stale(errs.Errorf(errs.ClusterLevel, "batch tokens need cluster feature level %d; upgrade every node first", stored.VaultLevel))
 }
 
 // noteBatchToken adds a new batch token to the fields of an audit record. The record is the only

@@ -71,7 +71,8 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 			return nil, err
 		}
 		if req.Role != "" && role == nil {
-			return nil, errs.Errorf(errs.BadRequest, "unknown role %s: no token role has this name; the role of an auth method is used by logging in there", stateerr.Quote(req.Role))
+			return nil, errs.Errorf(errs.BadRequest, "unknown role %s: no token role has this name; to use an auth "+
+				"method's role, log in with that method", stateerr.Quote(req.Role))
 		}
 		policies, err := grantable(c, &req, role)
 		if err != nil {
@@ -143,7 +144,7 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 		warnings = append(warnings, "type is ignored: the role issues only "+role.TokenType+" tokens")
 	}
 	if r.Orphan && !role.Orphan {
-		warnings = append(warnings, "no_parent is ignored: the role decides whether its tokens are orphans, and this one has a parent")
+		warnings = append(warnings, "no_parent is ignored: the role doesn't set orphan, so the token has a parent")
 	}
 	r.Orphan = role.Orphan
 	if r.TTL == 0 {
@@ -151,7 +152,7 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 	}
 	if role.Uses != 0 && (r.Uses == 0 || role.Uses < r.Uses) {
 		if r.Uses != 0 {
-			warnings = append(warnings, fmt.Sprintf("num_uses of %d is cut to the role's token_num_uses of %d", r.Uses, role.Uses))
+			warnings = append(warnings, fmt.Sprintf("num_uses of %d is capped at the role's token_num_uses of %d", r.Uses, role.Uses))
 		}
 		r.Uses = role.Uses
 	}
@@ -181,11 +182,12 @@ func (r *TokenRequest) check(policies []string) error {
 	}
 	switch {
 	case secret:
-		return fmt.Errorf("%w: display_name or meta looks like a token or a share, and both are stored and shown in clear", errs.BadRequest)
+		return fmt.Errorf("%w: display_name or meta looks like a token or a share, and both are stored and shown in plaintext", errs.BadRequest)
 	case len(r.Meta) > field.MaxMeta || size > field.MaxMetaBytes || len(r.DisplayName) > maxDisplayName || len(policies) > field.MaxEntries:
-		return fmt.Errorf("%w: a token may have at most %d meta entries totalling %d bytes, a display name of %d bytes, and %d policies", errs.BadRequest, field.MaxMeta, field.MaxMetaBytes, maxDisplayName, field.MaxEntries)
+		return fmt.Errorf("%w: a token may have at most %d meta entries totaling %d bytes, a display name of %d "+
+			"bytes, and %d policies", errs.BadRequest, field.MaxMeta, field.MaxMetaBytes, maxDisplayName, field.MaxEntries)
 	case r.TTL < 0 || r.Period < 0 || r.ExplicitMax < 0:
-		return fmt.Errorf("%w: ttl, period and explicit_max_ttl must not be negative, not %s, %s and %s", errs.BadRequest, r.TTL, r.Period, r.ExplicitMax)
+		return fmt.Errorf("%w: ttl, period and explicit_max_ttl must not be negative; got %s, %s and %s", errs.BadRequest, r.TTL, r.Period, r.ExplicitMax)
 	case r.ExplicitMax > field.MaxLifetime:
 		return errs.InField("explicit_max_ttl", fmt.Errorf("%w: explicit_max_ttl must be at most 876000h, not %s; omit it for no explicit limit", errs.BadRequest, r.ExplicitMax))
 	case r.Uses < 0:
@@ -207,7 +209,8 @@ func (r *TokenRequest) warnOfOverrides(c *node.Call, t *authstate.Token) {
 	warn(r.TTL != 0 && t.Period != 0 && r.TTL != clock.Seconds(t.Period), fmt.Sprintf("ttl is ignored: a periodic token lives for its period, %s", clock.Seconds(t.Period)))
 	warn(r.ExplicitMax != 0 && t.Period == 0 && clock.Seconds(t.ExplicitMax) > LongestTTL(tokenMount(c)), CutByMount("explicit_max_ttl", r.ExplicitMax, tokenMount(c)))
 	warn(r.NoDefaultPolicy && slices.Contains(r.Policies, policy.DefaultName), "no_default_policy has removed default from the policies that were asked for")
-	warn(r.DisplayName != "" && t.DisplayName != "token-"+r.DisplayName, "a display name has only letters, digits and dashes, so the token is named "+t.DisplayName)
+	warn(r.DisplayName != "" && t.DisplayName != "token-"+r.DisplayName, "a display name can contain only letters, "+
+		"digits and dashes, so the token is named "+t.DisplayName)
 	if r.TTL != 0 || r.Period != 0 {
 		warnOfParent(c, t.Parent, t.Expire)
 	}
@@ -274,7 +277,8 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 		ttl = explicit
 	case c.Token.Expire != 0:
 		// As in Vault, an expiring root token cannot create a non-expiring one.
-		return 0, 0, 0, field.Errorf("ttl", "expiring root tokens cannot create non-expiring root tokens: give a ttl, or other policies")
+		return 0, 0, 0, field.Errorf("ttl", "expiring root tokens cannot create non-expiring root tokens: set a "+
+			"ttl, or choose policies other than root")
 	default:
 		return 0, 0, 0, nil
 	}

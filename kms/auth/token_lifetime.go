@@ -75,7 +75,8 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
 		if t.IsSession() && t.ID() == c.Token.ID() && !c.Caller.MayRenewSession() {
-			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: a rule denies console sessions, so this one cannot renew itself")
+			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: a policy denies console sessions, so "+
+				"this session can't be renewed")
 		}
 		return s.renewal(ctx, c, t, increment)
 	})
@@ -94,13 +95,15 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 	case t.Batch() != nil:
 		return nil, errBatchRenewed
 	case !t.Renewable && t.FromLogin():
-		return nil, errs.Errorf(errs.TokenNotRenewable, "the role of the login was deleted, or the role or its auth method was narrowed; log in again")
+		return nil, errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because its role was deleted, "+
+			"or its role or auth method was restricted after the login; log in again")
 	case t.Role != "" && c.View.TokenRole(t.Role) == nil:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "original token role %s could not be found, not renewing", stateerr.Quote(t.Role))
 	case t.Expire == 0:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token never expires")
 	case !t.Renewable:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token was created so, or its role was deleted since; get a new token")
+		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token was created as "+
+			"non-renewable, or its role was deleted; get a new token")
 	case increment < 0:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: increment must not be negative")
 	case c.LastUse() && t.ID() == c.Token.ID():
@@ -119,7 +122,7 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 		increment = clock.Seconds(limits.ttl)
 	}
 	if t.IsSession() && increment > sessionIdleTTL { // a longer renewal would lift the idle limit
-		c.Warnf("increment is cut to %s, the time for which a console session may be idle", sessionIdleTTL)
+		c.Warnf("increment is capped at %s, the idle timeout of a console session", sessionIdleTTL)
 		increment = sessionIdleTTL
 	}
 	now := c.Now()
@@ -161,7 +164,8 @@ func (s *Service) renewalLimitsOf(c *node.Call, t *authstate.Token) (renewalLimi
 		r, limits.basis = s.methods[limits.mount.Type].Role(c, limits.mount, t.Meta[authstate.LoginRole])
 	}
 	if r == nil || r.Application != t.Application {
-		return limits, errs.Errorf(errs.TokenNotRenewable, "the role of the login does not exist any more; the token cannot be renewed")
+		return limits, errs.Errorf(errs.TokenNotRenewable, "the token cannot be renewed because its role no longer "+
+			"exists; log in again with another role")
 	}
 	limits.role, limits.maxTTL, limits.period = r.Name, r.MaxTTL, r.Period
 	if r.TTL != 0 {

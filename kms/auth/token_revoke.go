@@ -44,7 +44,8 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 				switch flaw := ref.flaw(c); {
 				case ref.Self:
 				case ref.Token.Reveal() == "":
-					return nil, errs.Errorf(errs.BadRequest, "missing token ID: name it in 'token'; an accessor goes to auth/token/revoke-accessor")
+					return nil, errs.Errorf(errs.BadRequest, "missing token ID: send it in 'token'; if you have an "+
+						"accessor, use auth/token/revoke-accessor")
 				case flaw != "" && c.View.Cluster.Dev: // its root token has any form, and the status stays 204
 					c.WarnCoded(errs.Minor, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
 				case flaw != "":

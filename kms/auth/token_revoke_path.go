@@ -43,16 +43,16 @@ func (s *Service) RevokePath(ctx context.Context, c *node.Call, prefix string, _
 	revoked, counted := result.(int) // a repeated request has no count
 	switch {
 	case coversCreation(cmd):
-		c.Warn("batch tokens that were created at this path stay valid until they expire, unless their parent was revoked; " +
-			"to end them, revoke that parent, block their application or delete their policies")
+		c.Warn("batch tokens that were created at this path stay valid until they expire, unless their parent was " +
+			"revoked; to invalidate them, revoke that parent, block their application or delete their policies")
 	case !counted || revoked > 0:
 	case len(cmd.Methods(c.View.Mounts())) > 0:
-		c.Warn("no service token of this path was left; its batch tokens, if it had any, have ended")
+		c.Warn("this path had no service tokens to revoke; any batch tokens from this path are now invalid")
 	default:
-		c.Warn("nothing was revoked: no auth method is enabled at this path, and no token has it; check its spelling")
+		c.Warn("nothing was revoked: no auth method is enabled at this path, and no token was issued there; check its spelling")
 	}
 	if c.Token.Batch() == nil && c.View.Token(c.Token.Hash) == nil {
-		c.Warn("the token of this request was revoked too")
+		c.Warn("the token that you used for this request was revoked too")
 	}
 	return wire.RevokedTokens{Tokens: revoked}, nil
 }
@@ -68,13 +68,16 @@ func checkTokenPath(c *node.Call, cmd *state.RevokePath) error {
 	table := c.View.Mounts()
 	switch {
 	case gate.LooksSecret(cmd.Prefix):
-		return errs.Errorf(errs.BadRequest, "nothing was revoked: the prefix looks like a token or another secret, not a path; a single token goes to auth/token/revoke")
+		return errs.Errorf(errs.BadRequest, "nothing was revoked: the prefix looks like a token or another secret, "+
+			"not a path; to revoke a single token, use auth/token/revoke")
 	case cmd.Prefix == authstate.RootPath:
-		return errs.Errorf(errs.BadRequest, "nothing was revoked: no prefix covers the root tokens that come from the shares; revoke each by its accessor")
+		return errs.Errorf(errs.BadRequest, "nothing was revoked: root tokens from init or generate-root can't be "+
+			"revoked by prefix; revoke each by its accessor")
 	case coversCreation(cmd), cmd.Covers(authstate.SessionPath), len(cmd.Methods(table)) > 0,
 		strings.HasPrefix(cmd.Prefix, "auth/") && table.Covering(cmd.Prefix) == nil:
 		return nil
 	}
-	return errs.Errorf(errs.BadRequest, "nothing was revoked: no token is issued at or below this prefix; give the path that a token's lookup shows, or its first segments: "+
-		"auth/MOUNT/login, which covers all roles of the mount, auth/token/create or auth/token/create/ROLE")
+	return errs.Errorf(errs.BadRequest, "nothing was revoked: no token is issued at or below this prefix; use the "+
+		"path that a token lookup shows, such as auth/MOUNT/login (all roles of the mount), "+
+		"auth/token/create, or auth/token/create/ROLE")
 }

@@ -74,7 +74,7 @@ func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
 	}
 	switch {
 	case len(req.AllowedEntityAliases) != 0:
-		return unsupported("allowed_entity_aliases", ": there are no entities")
+		return unsupported("allowed_entity_aliases", ": Signet has no entities")
 	case req.TokenMaxTTL.Value != 0:
 		return unsupported("token_max_ttl", " for token roles; use token_explicit_max_ttl")
 	case len(req.TokenPolicies) != 0:
@@ -118,7 +118,8 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 	}
 	if r.PathSuffix.Set {
 		if r.PathSuffix.Value != "" && (!validSuffix(r.PathSuffix.Value) || gate.LooksSecret(r.PathSuffix.Value)) {
-			return errs.InField("path_suffix", fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest))
+			return errs.InField("path_suffix", fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, "+
+				"0-9, '.', '_' and '-', starting with a letter or a digit", errs.BadRequest))
 		}
 		role.PathSuffix = r.PathSuffix.Value
 	}
@@ -163,10 +164,11 @@ func roleWarnings(r *authstate.TokenRole, m *mounts.Mount) (out []string) {
 		out = append(out, `without allowed policies the role's tokens are limited to their creator's policies; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
 	}
 	if r.TokenType == authstate.DefaultBatch && r.Uses != 0 {
-		out = append(out, "batch tokens cannot count uses, so with token_num_uses this role serves only requests for type=service")
+		out = append(out, "batch tokens don't support token_num_uses, so this role accepts only requests for type=service")
 	}
 	if clock.Seconds(r.Period) > longest || clock.Seconds(r.TTL) > longest {
-		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest))
+		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the auth method's maximum TTL of %s; "+
+			"tokens are capped at that", longest))
 	}
 	return out
 }
@@ -177,10 +179,11 @@ func overriddenSettings(r *authstate.TokenRole, m *mounts.Mount) []string {
 	capped := authstate.TokenSettings{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: r.ExplicitMax}
 	out := lifetimeWarnings(&capped, m)
 	if i := slices.IndexFunc(r.Allowed, func(name string) bool { return disallows(r, name) }); i >= 0 {
-		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, or that name no policies, are refused", r.Allowed[i]))
+		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, "+
+			"or that name no policies, are rejected", r.Allowed[i]))
 	}
 	if r.Period != 0 && r.NotRenewable {
-		out = append(out, "the role's tokens cannot be renewed, so they end after one token_period")
+		out = append(out, "the role's tokens cannot be renewed, so they expire after one token_period")
 	}
 	return out
 }

@@ -46,7 +46,7 @@ func RuleWarnings(text string, flaw func(path string, granted policy.Capability)
 		}
 	}
 	if more := len(warnings) - errs.MaxNamed; more > 0 {
-		return append(warnings[:errs.MaxNamed], fmt.Sprintf("%d more rules do nothing", more))
+		return append(warnings[:errs.MaxNamed], fmt.Sprintf("%d more rules have no effect", more))
 	}
 	return warnings
 }

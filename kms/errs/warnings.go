@@ -94,5 +94,5 @@ func Missing(kind string, names []string, consequence string) []string {
 	if len(names) > MaxNamed {
 		more, names = fmt.Sprintf(" and %d more", len(names)-MaxNamed), names[:MaxNamed]
 	}
-	return []string{fmt.Sprintf("there is no %s of the name %s%s; it %s", kind, strings.Join(names, ", "), more, consequence)}
+	return []string{fmt.Sprintf("there is no %s named %s%s; it %s", kind, strings.Join(names, ", "), more, consequence)}
 }

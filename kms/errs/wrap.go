@@ -61,7 +61,8 @@ func ChangedMeanwhile(kind, name string) error {
 type SpentError struct{ Accessor string }
 
 func (e *SpentError) Error() string {
-	return "this request was carried out before, and the token or secret id it made is shown once; revoke or destroy that one by its accessor " + e.Accessor + ", and ask again under another key"
+	return "this request already succeeded, and the token or secret ID that it created can't be shown again; if " +
+		"you lost it, revoke or destroy it by its accessor " + e.Accessor + ", and retry with a new idempotency key"
 }
 
 func (*SpentError) Unwrap() error { return IdempotencySpent }

@@ -77,10 +77,11 @@ func (s *Service) enableDevice(c *node.Call, name string, req *wire.EnableMountR
 // deviceSink validates a device's type and options.
 func (s *Service) deviceSink(req *wire.EnableMountRequest) (none ship.Sink, _ error) {
 	if req.Type.Value != "file" {
-		return none, errs.Errorf(errs.Unsupported, "the audit device %s is not supported: use file; the server's configuration adds sinks of other kinds", stateerr.Quote(gate.Scrub(req.Type.Value)))
+		return none, errs.Errorf(errs.Unsupported, "the audit device %s is not supported: use file; for other "+
+			"destinations, add a sink to the server's configuration", stateerr.Quote(gate.Scrub(req.Type.Value)))
 	}
 	if !reflect.ValueOf(req.Config).IsZero() || req.SealWrap.Value || req.ExternalEntropyAccess.Value {
-		return none, errs.Errorf(errs.Unsupported, "an audit device has no settings of a mount: it takes only file_path")
+		return none, errs.Errorf(errs.Unsupported, "an audit device doesn't support mount settings: it takes only file_path")
 	}
 	path := cmp.Or(req.Options["file_path"], req.Options["path"])
 	for _, name := range slices.Sorted(maps.Keys(req.Options)) {
@@ -108,7 +109,7 @@ func (s *Service) deviceSink(req *wire.EnableMountRequest) (none ship.Sink, _ er
 			return none, err
 		}
 		if rest, err := filepath.Rel(own, dir); err == nil && filepath.IsLocal(rest) {
-			return none, errs.Errorf(errs.BadRequest, "file_path must be outside of %s, which belongs to the node", own)
+			return none, errs.Errorf(errs.BadRequest, "file_path must be outside of %s, where the node keeps its own files", own)
 		}
 	}
 	path = filepath.Join(dir, file)
@@ -136,7 +137,7 @@ func (d *auditDevices) checkFree(name, target string) error {
 	case d.closed:
 		return errs.Errorf(errs.Sealed, "the node is stopping")
 	case !deviceName.MatchString(name) || gate.LooksSecret(name):
-		return errs.Errorf(errs.BadRequest, "an audit device's path has up to 64 letters, digits, - and _")
+		return errs.Errorf(errs.BadRequest, "an audit device's path can have up to 64 letters, digits, - and _")
 	case d.byName[name] != nil:
 		return errs.Errorf(errs.BadRequest, "path already in use")
 	case len(d.byName) >= maxDevices:

@@ -66,7 +66,8 @@ func (s *Service) disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 		cmd := &state.DeleteMount{UUID: m.UUID, Fresh: fresh, Basis: stored.BasedOn(m)}
 		if m.Type != mounts.TransitMount {
 			if grace != nil {
-				return nil, errs.Errorf(errs.BadRequest, "an auth method has no grace period: its roles and tokens are removed at once")
+				return nil, errs.Errorf(errs.BadRequest, "an auth method has no grace period: its roles and tokens "+
+					"are removed immediately")
 			}
 			return cmd, checkApprovalRules(c, a, m, force)
 		}
@@ -130,7 +131,8 @@ func findDeleted(c *node.Call, a *gate.Admission, accessor string) (*mounts.Moun
 			return m, nil
 		}
 	}
-	return nil, errs.Errorf(errs.NotFound, "no deleted mount with this accessor has keys left; sys/deleted-mounts lists those that do, with the accessor to use in place of the path")
+	return nil, errs.Errorf(errs.NotFound, "no deleted mount with this accessor has keys left; list "+
+		"sys/deleted-mounts to find the mount's accessor, and use that instead of its path")
 }
 
 // Undelete brings a deleted mount back with its keys, at its old path unless the request names

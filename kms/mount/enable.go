@@ -35,7 +35,8 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		case r.Kind == AuditDevices && old != nil:
 			return nil, errs.Errorf(errs.BadRequest, "path already in use: %s is the audit log, which is always on; for a copy elsewhere, add a sink to the server's configuration", old.Path)
 		case r.Kind == AuditDevices:
-			return nil, errs.Errorf(errs.Unsupported, "only a development node enables audit devices: the audit log is always on, and the server's configuration adds sinks")
+			return nil, errs.Errorf(errs.Unsupported, "only a development node can enable audit devices: the audit "+
+				"log is always on, and you can add sinks in the server's configuration")
 		case r.Kind == Engines && r.isAuth():
 			return nil, errs.Errorf(errs.BadRequest, "auth/ is reserved; enable an auth method at sys/auth/PATH")
 		case old != nil && !mayClaim(c, r, old, req.Type.Value):
@@ -50,7 +51,7 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		a.Note("mount_type", m.Type)
 		settings := req.Config
 		if settings.Description.Value != "" && settings.Description.Value != req.Description.Value || len(settings.Options) != 0 && !maps.Equal(settings.Options, req.Options) {
-			c.WarnMinor("Endpoint ignored description and options inside config: they belong beside it")
+			c.WarnMinor("Endpoint ignored description and options inside config: move them to the top level of the request")
 		}
 		settings.Description, settings.Options = wire.String{Value: req.Description.Value, Set: true}, req.Options
 		if err := applySettings(c, a, m, &settings, &req); err != nil {
@@ -112,7 +113,7 @@ func checkFree(c *node.Call, path string, moving *mounts.Mount) error {
 	there := c.View.Mounts().InTheWay(path+"/", except)
 	if there != nil && (moving == nil || !c.View.MountGivesWay(there, path+"/")) {
 		if there.Path != path+"/" {
-			return fmt.Errorf("%w: mounts do not nest, so choose a path beside it", inUse(there))
+			return fmt.Errorf("%w: one mount can't be inside another, so choose a different path", inUse(there))
 		}
 		return inUse(there)
 	}

@@ -22,7 +22,8 @@ func strandedLimits(s *state.State, m *mounts.Mount, to string) (warnings []stri
 		case owner != nil && owner.UUID == m.UUID: // it moves along
 		case quota.Covers(q.Path, to):
 		case quota.Covers(q.Path, m.Path), m.Deleted != 0 && strings.HasPrefix(q.Path, m.Path):
-			warnings = append(warnings, fmt.Sprintf("the rate limit %s stays on %s and does not cover %s; write one for the new path", q.Name, q.Path, to))
+			warnings = append(warnings, fmt.Sprintf("the rate limit %s still applies to %s and does not cover %s; "+
+				"write one for the new path", q.Name, q.Path, to))
 		}
 	})
 	return warnings
@@ -34,5 +35,6 @@ func strandedKeys(s *state.State, m *mounts.Mount) []string {
 	if len(keys) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("keys that were not deleted with the engine stay deleted: %d, such as %s; 'signet key list --deleted' shows them, and 'signet key undelete' brings one back", len(keys), keys[0].Name)}
+	return []string{fmt.Sprintf("keys that were deleted separately from the engine stay deleted (%d, such as %s); "+
+		"list them with 'signet key list --deleted', and restore one with 'signet key undelete'", len(keys), keys[0].Name)}
 }

@@ -136,7 +136,8 @@ func leftBehind(c *node.Call, m *mounts.Mount) (*mounts.Mount, error) {
 	case m.Type != mounts.TransitMount && !isMethod(m):
 		return nil, errs.Errorf(errs.Unsupported, "%s is built in and cannot be disabled or moved", strings.TrimPrefix(m.Path, "auth/"))
 	case c.View.HoldsIssuers(m):
-		return nil, errs.Errorf(errs.Unsupported, "%s has, or had, the keys of JWT issuers and cannot be disabled or moved; delete its transit keys one by one", m.Path)
+		return nil, errs.Errorf(errs.Unsupported, "%s has been used for the keys of JWT issuers, so it cannot be "+
+			"disabled or moved; delete its transit keys one by one", m.Path)
 	case m.Path != mounts.IssuerMount || m.Deleted != 0:
 		return nil, nil
 	}

@@ -69,7 +69,7 @@ func applyLifetimes(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.
 			continue
 		case v < 0 || v > maxLifetime || v%time.Second != 0:
 			return errs.InField(d.field, errs.Errorf(errs.BadRequest,
-				"%s must be whole seconds from 0 (the system's %s) to 876000h, not %s", d.field, d.system, v))
+				"%s must be whole seconds from 0 (the system default of %s) to 876000h, not %s", d.field, d.system, v))
 		}
 		if v := d.from.Value; m.Type == mounts.TransitMount && v != 0 && v != cmp.Or(clock.Seconds(*d.to), d.system) {
 			c.WarnMinor(d.field + " is stored but has no effect: a transit engine issues no leases; for the lifetime of tokens, tune their auth method")

@@ -221,6 +221,6 @@ func admitMany(path string, now, n, paid int64, scopes ...scope) error {
 	}
 	strictest.refused.Add(1)
 	e := &errs.Limited{After: time.Duration(wait)}
-	e.Text = fmt.Sprintf("too many requests %s: the rate limit %s has room again in %d s", label, strictest.quota.Name, e.Seconds())
+	e.Text = fmt.Sprintf("too many requests %s: the rate limit %s allows another request in %d s", label, strictest.quota.Name, e.Seconds())
 	return e
 }

@@ -14,7 +14,7 @@ type quotaCollector struct {
 // Collector returns the collector for signet_rate_limited_total.
 func (s *Service) Collector() prometheus.Collector {
 	return &quotaCollector{s, prometheus.NewDesc("signet_rate_limited_total",
-		"Requests refused by each rate limit since it was changed or the node was unsealed.", []string{"quota"}, nil)}
+		"Requests rejected by each rate limit since it was changed or the node was unsealed.", []string{"quota"}, nil)}
 }
 
 // Describe implements prometheus.Collector.

@@ -54,7 +54,8 @@ func checkQuotaPath(path string) error {
 		return errs.InField("path", errs.Errorf(errs.BadRequest, "'path': quotas do not support the '+' wildcard, only a trailing '*'"))
 	}
 	if neverLimited(strings.TrimSuffix(path, "/")) {
-		return errs.InField("path", errs.Errorf(errs.BadRequest, "'path': this path is never limited, so that a node can always be unsealed and sealed"))
+		return errs.InField("path", errs.Errorf(errs.BadRequest, "'path': this path can't be rate-limited, so that "+
+			"a node can always be unsealed and sealed"))
 	}
 	return nil
 }

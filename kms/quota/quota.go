@@ -64,7 +64,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		}
 		if lost := lostSettings(c.View.Quota(q.Name), &q, req); lost != nil {
 			c.WarnCoded(errs.Minor, wire.SubcodeReplaced,
-				"the write has replaced the whole limit, and reset "+strings.Join(lost, ", ")+"; send each setting that is to stay")
+				"the write has replaced the whole limit, and reset "+strings.Join(lost, ", ")+"; include every setting that you want to keep")
 		}
 		return &authstate.PutQuota{Quota: q}, nil
 	})

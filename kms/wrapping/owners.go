@@ -84,7 +84,7 @@ func (s *Service) RevokeOwner(ctx context.Context, c *node.Call, id string) erro
 			}
 		})
 		if found == "" {
-			c.Warn("nothing was revoked: no owner with this id has wrapped responses; sys/wrapping/owners lists the ids")
+			c.Warn("nothing was revoked: no owner with this ID has wrapped responses; list the owners at sys/wrapping/owners")
 			return nil, nil
 		}
 		a.Note("owner", ownerName(c, found))

@@ -21,8 +21,11 @@ const (
 )
 
 var (
-	errTwoTokens  = errs.Errorf(errs.BadRequest, "the client token and the body hold different wrapping tokens, and neither was used: send one of them")
-	errMovedAgain = errs.Errorf(errs.CannotWrap, "this wrapping token came from an unwrap, so wrapping its response once more needs a client token; it was not used: unwrap it without X-Vault-Wrap-TTL")
+	errTwoTokens = errs.Errorf(errs.BadRequest, "the client token and the body contain different wrapping tokens, "+
+		"and neither was used: send one of them")
+	errMovedAgain = errs.Errorf(errs.CannotWrap, "you need a client token to wrap this response again, because the "+
+		"wrapping token came from an unwrap; the token was not used, so you can still unwrap it without "+
+		"X-Vault-Wrap-TTL")
 )
 
 // Presented holds the tokens of a request. As in Vault, the wrapping token is the one in the body,
@@ -70,7 +73,8 @@ func (s *Service) Unwrap(ctx context.Context, c *node.Call, p Presented) (r *Res
 	}
 	if err := s.node.ConfirmWaiting(c); err != nil {
 		s.node.Withhold(c, errs.OutcomeUnknown)
-		return nil, nil, errs.Errorf(errs.OutcomeUnknown, "the wrapping token is used up, but its response is withheld (%s), so nobody has it; ask for a new one", errs.Code(err))
+		return nil, nil, errs.Errorf(errs.OutcomeUnknown, "the wrapping token is used up, but its response couldn't "+
+			"be delivered (%s) and is lost; ask for a new wrapped response", errs.Code(err))
 	}
 	if at := bytes.Index(r.Body, []byte(r.RequestID)); at >= 0 && len(c.RequestID) == len(r.RequestID) {
 		copy(r.Body[at:], c.RequestID)

@@ -29,7 +29,9 @@ const opWrap = "sys/wrapping/wrap"
 var (
 	errTooLarge = errs.Errorf(errs.CannotWrap, "the response is too large to wrap: the limit is %d KiB", wrapped.MaxResponse>>10)
 	errNoTTL    = errs.Errorf(errs.BadRequest, "endpoint requires response wrapping to be used: send the header X-Vault-Wrap-TTL")
-	errNoRule   = errs.Errorf(errs.PermissionDenied, `permission denied: no rule covers sys/wrapping/wrap; the default policy of a cluster that is older than response wrapping needs path "sys/wrapping/wrap" { capabilities = ["update"] }`)
+	errNoRule   = errs.Errorf(errs.PermissionDenied, "permission denied: no rule covers sys/wrapping/wrap; if an "+
+		"older release created this cluster, add this to the default policy: path \"sys/wrapping/wrap\" { "+
+		"capabilities = [\"update\"] }")
 )
 
 // Response is an encoded HTTP response.
@@ -70,7 +72,7 @@ func seal(c *node.Call, r *Response, e wrapped.Entry) (*state.PutWrapped, *wire.
 func open(token credential.Token, e *wrapped.Entry) (*Response, error) {
 	plain, err := token.OpenResponse(e.Sealed)
 	if err != nil || len(plain) < 3 || len(plain) < 3+int(plain[2]) {
-		return nil, errors.New("a wrapped response does not decrypt under its token")
+		return nil, errors.New("the wrapped response can't be decrypted with its wrapping token")
 	}
 	id, body := plain[3:][:plain[2]], plain[3:][plain[2]:]
 	return &Response{Status: int(binary.BigEndian.Uint16(plain)), Body: body, RequestID: string(id), Accessor: e.Inner}, nil
@@ -167,7 +169,8 @@ func (s *Service) WrapResponse(ctx context.Context, c *node.Call, r *Response) (
 		if errors.Is(err, errs.CannotWrap) {
 			base, cause = errs.CannotWrap, err.Error()
 		}
-		err = errs.Errorf(base, "the request was carried out, but its response could not be wrapped and is withheld (%s); the audit log has the request under this id", cause)
+		err = errs.Errorf(base, "the request was carried out, but its response could not be wrapped, so it wasn't "+
+			"sent (%s); search the audit log for this request ID", cause)
 	}
 	s.node.Withhold(c, err)
 	return nil, err

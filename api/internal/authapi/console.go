@@ -26,7 +26,8 @@ func ConsoleRoutes(k *kms.Service) []*rest.Route {
 	}
 }
 
-var errNoConsole = errs.Errorf(errs.Unsupported, "this node has no console: its configuration says ui = false")
+var errNoConsole = errs.Errorf(errs.Unsupported, "the console is disabled on this node, because its configuration "+
+	"has ui = false")
 
 func listLogins(rq *rest.Request, _ *rest.Nothing) (*wire.ConsoleLogins, error) {
 	rq.WithoutRecord()

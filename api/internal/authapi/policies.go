@@ -73,7 +73,8 @@ func writePolicy(rq *rest.Request, in *wire.PolicyRequest) (rest.Nothing, error)
 	if err == nil {
 		rq.Call.WarnMinor(auth.RuleWarnings(text, rq.FlawOfRule)...)
 		if escapedRule.MatchString(text) {
-			rq.Call.WarnMinor(`a rule after \n is part of a comment and does nothing: send a line break in its place`)
+			rq.Call.WarnMinor("a rule after a literal \\n is part of a comment and has no effect: replace \\n with " +
+				"a real line break")
 		}
 	}
 	return rest.Nothing{}, err

@@ -100,7 +100,8 @@ func destroySecretIDBy(rq *rest.Request, in *wire.SecretIDRef, by func(*rest.Req
 func bySecretID(rq *rest.Request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" {
-		return approle.SecretIDRef{}, rq.Server.KMS.AppRole.Refuse(rq.Call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id; an accessor goes to the path with secret-id-accessor"))
+		return approle.SecretIDRef{}, rq.Server.KMS.AppRole.Refuse(rq.Call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id; if you "+
+			"have an accessor, use the secret-id-accessor endpoint"))
 	}
 	return approle.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
 }
@@ -108,7 +109,8 @@ func bySecretID(rq *rest.Request, in *wire.SecretIDRef) (approle.SecretIDRef, er
 func bySecretIDAccessor(rq *rest.Request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	accessor := in.Accessor
 	if accessor == "" {
-		return approle.SecretIDRef{}, rq.Server.KMS.AppRole.Refuse(rq.Call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor; a secret id itself goes to the path with secret-id"))
+		return approle.SecretIDRef{}, rq.Server.KMS.AppRole.Refuse(rq.Call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor; "+
+			"if you have the secret ID itself, use the secret-id endpoint"))
 	}
 	return approle.SecretIDRef{Accessor: accessor}, nil
 }
@@ -117,7 +119,7 @@ func tidySecretIDs(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
 	err := rq.Server.KMS.AppRole.TidySecretIDs(rq.Context(), rq.Call)
 	if err == nil {
 		rq.Status = http.StatusAccepted
-		rq.Call.Warn("expired secret ids are also removed automatically")
+		rq.Call.Warn("expired secret IDs are also removed automatically")
 	}
 	return rest.Nothing{}, err
 }

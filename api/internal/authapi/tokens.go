@@ -122,7 +122,7 @@ func checkTokenOptions(in *wire.TokenCreateRequest) error {
 	}
 	switch {
 	case in.ID.Reveal() != "":
-		return unsupported("a token id of the caller's choice")
+		return unsupported("a custom token ID")
 	case in.EntityAlias != "":
 		return unsupported("entity_alias")
 	case in.Type != "" && in.Type != "default" && requestedType(in.Type) == "":

@@ -201,7 +201,9 @@ func plainHeader(s string) string {
 }
 
 var (
-	errForwarded      = errs.New(http.StatusBadRequest, wire.BadRequest, "with proof=dpop, the gateway must set the headers X-Forwarded-Method, X-Forwarded-Proto, X-Forwarded-Host and X-Forwarded-Uri, each to one value of its own")
+	errForwarded = errs.New(http.StatusBadRequest, wire.BadRequest, "with proof=dpop, the gateway must set the "+
+		"headers X-Forwarded-Method, X-Forwarded-Proto, X-Forwarded-Host and X-Forwarded-Uri, each exactly "+
+		"once, replacing any that the client sent")
 	errForwardedProto = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-Proto must be http or https")
 )
 

@@ -37,8 +37,10 @@ func serveToken(rq *rest.Request) (err error) {
 var noCache = []string{"no-cache"}
 
 var (
-	errTwoResources = errs.New(http.StatusBadRequest, wire.BadRequest, "resource and audience mean the same, and differ: send only resource, once for each audience")
-	errTwoAudiences = errs.New(http.StatusBadRequest, wire.BadRequest, "audience, aud and resource mean the same, and differ: send only audience")
+	errTwoResources = errs.New(http.StatusBadRequest, wire.BadRequest, "resource and audience are aliases, but "+
+		"their values differ: send only resource, once for each audience")
+	errTwoAudiences = errs.New(http.StatusBadRequest, wire.BadRequest, "audience, aud and resource are aliases, but "+
+		"their values differ: send only audience")
 )
 
 // tokenRequestOf converts the parameters of a request to the token endpoint.

@@ -18,7 +18,8 @@ var grantToken = regexp.MustCompile(`(?:^|[^\w.-])(sg[rc]\.[\w-]+(?:\s+[\w-]+)*)
 // jwtStart matches a JWT or its opaque form, or the first line of a wrapped one.
 var jwtStart = regexp.MustCompile(`(?:^|[^\w.-])(eyJ[\w-]+\.[\w.-]*|sgo\.[\w-]+)`)
 
-var errSeveralTokens = errs.New(http.StatusBadRequest, wire.BadRequest, "the parameter holds more than one token: send one token in each request")
+var errSeveralTokens = errs.New(http.StatusBadRequest, wire.BadRequest, "the parameter contains more than one "+
+	"token: send one token in each request")
 
 // withoutFullStop removes the dots after a refresh token or a code that ended a sentence. A JWT keeps
 // them, because its last part may be empty.

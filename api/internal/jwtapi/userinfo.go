@@ -14,8 +14,10 @@ import (
 )
 
 var (
-	errTokenInQuery = errs.New(http.StatusBadRequest, wire.BadRequest, "the access token belongs in the header Authorization, not in the URL, which proxies log")
-	errTokenTwice   = errs.New(http.StatusBadRequest, wire.BadRequest, "the access token is sent twice: send either the header Authorization or access_token")
+	errTokenInQuery = errs.New(http.StatusBadRequest, wire.BadRequest, "the access token belongs in the "+
+		"Authorization header, not in the URL, which proxies log")
+	errTokenTwice = errs.New(http.StatusBadRequest, wire.BadRequest, "the access token is sent twice: send either "+
+		"the Authorization header or access_token")
 )
 
 // userInfoRequest finds the access token in the header Authorization, or in a posted form (RFC 6750,

@@ -110,7 +110,7 @@ func badBody(err error, body []byte) error {
 	if errors.As(err, &semantic) {
 		where := string(semantic.JSONPointer)
 		if errors.Is(err, json.ErrUnknownName) {
-			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this path refuses fields that it does not know")
+			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this endpoint rejects unknown fields")
 		}
 		why := "wrong type" + wantedType(semantic.GoType)
 		for _, want := range wireErrors {
@@ -121,7 +121,7 @@ func badBody(err error, body []byte) error {
 		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
 	}
 	if errors.Is(err, jsontext.ErrDuplicateName) {
-		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.DescribeDuplicateName(body))
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body has a duplicate field: "+savedtext.DescribeDuplicateName(body))
 	}
 	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
 }

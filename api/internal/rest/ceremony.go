@@ -29,8 +29,12 @@ func VaultCeremony(pattern string) string {
 
 // Refusals of a ceremony's caller without a valid token. Unlike other such errors, they keep their text.
 var (
-	errCeremonyNeedsToken       = errs.Errorf(errs.InvalidToken, "permission denied: from this address, a ceremony needs a valid token with sudo; without a token, run it on the node's own machine, without a proxy, and give 127.0.0.1 or the one address that it listens on")
-	errCeremonyAlwaysNeedsToken = errs.Errorf(errs.InvalidToken, "permission denied: at this node, a ceremony needs a valid token with sudo; if none is left, restart the node with unauthenticated_local_ceremonies = true")
+	errCeremonyNeedsToken = errs.Errorf(errs.InvalidToken, "permission denied: from this address, a rekey or "+
+		"root token generation needs a valid token with sudo; if you have no token, run the command on the "+
+		"node's own machine, and connect directly to 127.0.0.1 or the node's listen address")
+	errCeremonyAlwaysNeedsToken = errs.Errorf(errs.InvalidToken, "permission denied: on this node, a rekey or root "+
+		"token generation needs a valid token with sudo; if you have no such token, restart the node with "+
+		"unauthenticated_local_ceremonies = true")
 )
 
 // authenticateHolder identifies the caller of a ceremony. Where shares alone are enough, an
@@ -50,7 +54,7 @@ func (rq *Request) authenticateHolder() error {
 	case errors.Is(err, errs.InvalidToken) && rq.Server.Config.NoLocalCeremonies:
 		return errCeremonyAlwaysNeedsToken
 	case errors.Is(err, errs.InvalidToken) && rq.Server.throughProxy(rq.HTTP):
-		return fmt.Errorf("%w; an address that the listener lists as a proxy's never counts as the node's own", errCeremonyNeedsToken)
+		return fmt.Errorf("%w; this request doesn't count as local, because the listener lists its address as a proxy", errCeremonyNeedsToken)
 	case errors.Is(err, errs.InvalidToken):
 		return errCeremonyNeedsToken
 	case err != nil:

@@ -35,7 +35,9 @@ func connectionOf(r *http.Request) *Connection {
 	return &Connection{}
 }
 
-var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, try again shortly, or raise the listener's max_connections or max_connections_per_source")
+var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open "+
+	"on this node or from this address: close some, try again shortly, or raise the listener's "+
+	"max_connections or max_connections_per_source")
 
 // checkHealthOnly enforces Connection.HealthOnly.
 func (rq *Request) checkHealthOnly() error {

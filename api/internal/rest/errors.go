@@ -13,10 +13,15 @@ import (
 
 // Errors with fixed messages.
 var (
-	errBadPath                 = errs.New(http.StatusBadRequest, wire.BadPath, `the path is not canonical: encoded slashes, backslashes, control characters such as a line break, needless escapes, "." and ".." are refused`)
-	errName                    = errs.New(http.StatusBadRequest, wire.BadPath, "invalid name in the path: use 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit; if it looks right, it has a space or an invisible character")
-	errNamespace               = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header X-Vault-Namespace")
-	errHost                    = errs.New(http.StatusForbidden, wire.BadRequest, "a development node answers only to a loopback host name, such as 127.0.0.1 or localhost")
+	errBadPath = errs.New(http.StatusBadRequest, wire.BadPath, "the path is not canonical: encoded "+
+		"slashes, backslashes, control characters such as a line break, needless escapes, \".\" and \"..\" "+
+		"are not allowed")
+	errName = errs.New(http.StatusBadRequest, wire.BadPath, "invalid name in the path: use 1 to "+
+		"128 characters of a-z, A-Z, 0-9, '.', '_' and '-', starting with a letter or a digit; if the name "+
+		"looks right, check it for a space or an invisible character")
+	errNamespace = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header X-Vault-Namespace")
+	errHost      = errs.New(http.StatusForbidden, wire.BadRequest, "a development node accepts "+
+		"requests only for a loopback host name, such as 127.0.0.1 or localhost")
 	errOverloaded              = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many large requests at once; try again shortly")
 	ErrBodyBroken              = errs.New(http.StatusBadRequest, wire.BadRequest, "the body ended early or could not be read")
 	errLimit                   = errs.New(http.StatusBadRequest, wire.BadRequest, "limit is not a number")

@@ -26,7 +26,8 @@ var (
 	errFormIsJSON    = errs.New(http.StatusBadRequest, wire.BadRequest, "the body is JSON, but this endpoint takes a form: send name=value pairs with & between them")
 	ErrFormDuplicate = errs.New(http.StatusBadRequest, wire.BadRequest, "a parameter is given more than once")
 	errFormTooLong   = errs.Errorf(errs.BadRequest, "the form has too many parameters: the limit is %d", maxFormFields)
-	errBasic         = errs.New(http.StatusUnauthorized, wire.InvalidCredentials, "the Authorization header is not HTTP Basic with a role id and a secret id, each form-encoded")
+	errBasic         = errs.New(http.StatusUnauthorized, wire.InvalidCredentials, "the Authorization header is not "+
+		"HTTP Basic with a role ID and a secret ID, each form-encoded")
 )
 
 func HasFormType(r *http.Request) bool {

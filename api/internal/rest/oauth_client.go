@@ -68,7 +68,7 @@ type OAuthRequest struct {
 
 var (
 	errTwoAuthentications = errs.New(http.StatusBadRequest, wire.BadRequest, "the client is authenticated twice: send either the Authorization header or client_secret")
-	errTwoClients         = errs.New(http.StatusBadRequest, wire.BadRequest, "client_id differs from the name in the Authorization header")
+	errTwoClients         = errs.New(http.StatusBadRequest, wire.BadRequest, "client_id differs from the client ID in the Authorization header")
 )
 
 // authenticateOAuth authenticates a caller by the credentials in HTTP Basic or in the form (RFC 6749,

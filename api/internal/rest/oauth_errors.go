@@ -63,7 +63,7 @@ func (rq *Request) failOAuth(status int, code wire.Code, texts []string) {
 		rq.W.Header().Set(wire.HeaderRetryAfter, retryAfter(status, code, nil))
 	case code == wire.InvalidToken || code == wire.InvalidCredentials:
 		status, out.Error, out.Description = http.StatusUnauthorized, "invalid_client", ""
-		out.Errors = []string{"the caller is not authenticated: send a token, or HTTP Basic with a role id and a secret id"}
+		out.Errors = []string{"the caller is not authenticated: send a token, or HTTP Basic with a role ID and a secret ID"}
 		rq.W.Header()["Www-Authenticate"] = []string{`Basic realm="signet", charset="UTF-8"`, `Bearer realm="signet"`}
 	case code == wire.WrongClient:
 		out.Error = "unauthorized_client"
@@ -101,17 +101,18 @@ func (rq *Request) clientHint() string {
 	case id == "" && (scheme != "" || rq.HTTP.Header.Get(wire.HeaderToken) != ""):
 		return "; a token does not authenticate a client here: send HTTP Basic, or client_id and client_secret in the form"
 	case id == "":
-		return "; the request names no client: send HTTP Basic, or client_id and, unless the client is public, client_secret in the form"
+		return "; the request doesn't identify a client: send HTTP Basic, or client_id and, unless the client is " +
+			"public, client_secret in the form"
 	case strings.HasPrefix(id, "sgs."):
-		return "; client_id holds a secret id: the client's name comes first, and the secret id is its client_secret"
+		return "; client_id contains a secret ID: send the client's name as client_id, and the secret ID as client_secret"
 	case strings.HasPrefix(secret, "sgt."), strings.HasPrefix(secret, "sgb."):
-		return "; client_secret holds a Signet token: send a secret id of the client's role"
+		return "; client_secret contains a Signet token: send a secret ID of the client's role"
 	case strings.HasPrefix(secret, "sgw."):
-		return "; client_secret holds a wrapping token: unwrap it, and send the secret id"
+		return "; client_secret contains a wrapping token: unwrap it, and send the secret ID"
 	case strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\'' }):
-		return "; client_id has white space, quotes or a character that is not ASCII, which no client's name has"
+		return "; client_id contains white space, quotes, or a non-ASCII character, which aren't allowed in a client's name"
 	case secret == "":
-		return "; the request has no secret, in HTTP Basic or as client_secret, and only a public client needs none"
+		return "; the request has no secret: a confidential client must send one with HTTP Basic or as client_secret"
 	case unescaped:
 		return "; a + or % in a secret must be URL-encoded as %2B or %25, also in HTTP Basic (RFC 6749, section 2.3.1)"
 	}

@@ -54,13 +54,14 @@ func (rq *Request) FlawOfRule(rule string, granted policy.Capability) string {
 	}
 	switch {
 	case open && seesMount && rq.lacksMount(rule):
-		return "nothing is mounted at %q, so the rule for this path does nothing until a mount is there"
+		return "nothing is mounted at %q, so the rule for this path does nothing until you enable a mount there"
 	case open, granted == 0 && len(endpoints) > 0:
 		return ""
 	case len(endpoints) == 0:
-		return "nothing is served at %q, so the rule for this path does nothing"
+		return "no endpoint exists at %q, so the rule for this path does nothing"
 	case used == 0 && strings.HasSuffix(rule, "/"):
-		return "the rule for %q does nothing: a path that ends in a slash matches only a list, and none is there; add * for the paths below it"
+		return "the rule for %q does nothing: a path that ends in a slash matches only list requests, which this " +
+			"path doesn't support; add * to match the paths below it"
 	case used == 0 && granted == policy.Deny:
 		return "the rule for %q denies nothing: requests to this path need no token, so no policy applies"
 	case used != 0 && granted&(used|policy.Deny|policy.Sudo) == 0:

@@ -34,12 +34,14 @@ type Proxies struct {
 }
 
 var (
-	errNotForwarded    = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For is missing, and this node has x_forwarded_for_reject_not_present: send the request through its proxy")
-	errUnlistedProxy   = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For is refused from this address: leave the header out, or add the address to the node's x_forwarded_for_authorized_addrs")
+	errNotForwarded  = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For is missing, and this node has x_forwarded_for_reject_not_present: send the request through its proxy")
+	errUnlistedProxy = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For isn't accepted from this "+
+		"address: leave the header out, or add the address to the node's x_forwarded_for_authorized_addrs")
 	errTooFewHops      = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For has too few entries for the node's x_forwarded_for_hop_skips: the request has bypassed a proxy, or the setting is too high")
 	errBadHop          = errs.New(http.StatusBadRequest, wire.BadRequest, "the client's entry in X-Forwarded-For is not an IP address: check what the proxy sends, and the node's x_forwarded_for_hop_skips")
-	errTwoCertificates = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate came twice: the proxy must replace it, not add to it")
-	errBadCertificate  = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate cannot be read: check what the proxy sends, and the node's x_forwarded_for_client_cert_header_decoders")
+	errTwoCertificates = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate "+
+		"was sent twice: the proxy must replace it, not add to it")
+	errBadCertificate = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate cannot be read: check what the proxy sends, and the node's x_forwarded_for_client_cert_header_decoders")
 )
 
 // locateClient sets the address and the certificates of rq.Origin, from which every limit, bound and

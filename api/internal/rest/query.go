@@ -123,7 +123,7 @@ func (p Param) SwitchedOn() bool {
 		return p.Given()
 	case err != nil:
 		on = !slices.Contains([]string{"no", "n", "off"}, strings.ToLower(text))
-		p.rq.Warnings().WarnMinor(fmt.Sprintf("%s was taken as %t: write ?%[1]s=true or ?%[1]s=false", p.name, on))
+		p.rq.Warnings().WarnMinor(fmt.Sprintf("%s was interpreted as %t: write ?%[1]s=true or ?%[1]s=false", p.name, on))
 	}
 	return on
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-var errCoalesced = errs.Errorf(errs.BadRequest, "a rate limit or the token's num_uses counts these calls, so they cannot share a batch; nothing was counted: send each by itself")
+var errCoalesced = errs.Errorf(errs.BadRequest, "these calls cannot share a batch, because a rate limit or the "+
+	"token's num_uses applies to each of them; nothing was counted, so send them as separate requests")
 
 // limitSource applies the rate limits for the source address. It runs before authentication, so
 // that a request over the limit costs only a map lookup.

@@ -35,7 +35,7 @@ func (t *router) noRoute(r *http.Request) error {
 	case first == "auth":
 		why = "no such endpoint; the auth methods are tokens, approle, jwt, oidc, kubernetes and cert, and docs/api.md lists their paths"
 	case mountpath.Reserved(first):
-		why = "no such endpoint; docs/api.md lists all"
+		why = "no such endpoint; docs/api.md lists all endpoints"
 	default:
 		why = "no such endpoint; the only secrets engine is transit, and docs/api.md lists its paths"
 	}
@@ -91,14 +91,14 @@ func (t *router) misplaced(r *http.Request) string {
 	case !versioned && last > 0:
 		return "paths begin with /v1/; remove what precedes it from the server's address, or have the proxy remove it"
 	case !versioned && !strings.HasPrefix(path, "/issuers/") && routed("/v1"+path):
-		return "paths begin with /v1/, which this one lacks"
+		return "API paths begin with /v1/; add that prefix"
 	}
 	return ""
 }
 
 // wrongMethod returns the error for a method that p does not have.
 func (t *router) wrongMethod(r *http.Request, p *pattern, method string) error {
-	why := "the endpoint exists, but not with this method; it takes " + p.allowed
+	why := "the endpoint exists, but not with this method; it supports " + p.allowed
 	if _, ok := p.methods[MethodList]; ok {
 		why += " (LIST is vault list, or GET with ?list=true)"
 	}

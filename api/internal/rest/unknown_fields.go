@@ -157,7 +157,7 @@ func listKnownFields(err error, body []byte, in any) error {
 	_ = json.Unmarshal(TrimJSON(body), &members, LenientJSON) // the body is valid JSON
 	for name := range members {
 		if known[name] == nil && len(known) != 0 {
-			return errs.Rephrase(refusal, err.Error()+", and knows: "+strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+			return errs.Rephrase(refusal, err.Error()+", and accepts these: "+strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		}
 	}
 	return err

@@ -75,7 +75,7 @@ func sendWrapped(rq *Request, status int, body []byte) {
 	}
 	if status >= http.StatusMultipleChoices {
 		r.Status = http.StatusBadRequest // after other statuses, clients would repeat the unwrap and lose the response
-		rq.Warnings().Warn("items of the batch failed, so unwrapping returns its results with status 400")
+		rq.Warnings().Warn("some items of the batch failed, so unwrapping will return the results with status 400")
 	}
 	info, err := rq.Server.KMS.Wrapping.WrapResponse(rq.Context(), rq.Call, r)
 	if err != nil {
@@ -89,7 +89,8 @@ func sendWrapped(rq *Request, status int, body []byte) {
 // before its wrapping token.
 func warnOfShorterLife(rq *Request, kind string, seconds int64) {
 	if ttl := time.Duration(seconds) * time.Second; ttl != 0 && ttl < rq.Origin.WrapTTL {
-		rq.Warnings().Warn(fmt.Sprintf("the wrapped %s expires in %s, before its wrapping token: its lifetime does not wait for the unwrap", kind, ttl))
+		rq.Warnings().Warn(fmt.Sprintf("the wrapped %s expires in %s, before its wrapping token does; unwrap and "+
+			"use it before then", kind, ttl))
 	}
 }
 

@@ -79,7 +79,7 @@ func ceremonyStep[Req, Resp any](method func(context.Context, *kms.Call, Req) (R
 	return rest.Handle(func(rq *rest.Request, in *Req) (any, error) {
 		if warned := rq.Warnings().Warned(errs.Normal); len(warned) > 0 && strings.HasSuffix(rq.Route.Operation, "/start") {
 			// A misspelt pgp_keys or require_verification must not start a less safe ceremony.
-			err := errs.New(http.StatusBadRequest, wire.UnknownField, "nothing was started, because of: "+warned[0])
+			err := errs.New(http.StatusBadRequest, wire.UnknownField, "the operation was not started: "+warned[0])
 			return nil, err
 		}
 		ctx, cancel := wrappingContext(rq, rq.HTTP.Context())

@@ -69,9 +69,10 @@ func joinCluster(rq *rest.Request, in *wire.JoinRequest) (rest.Bare[*wire.JoinRe
 	case in.LeaderClientCert != "" || in.LeaderClientKey.Reveal() != "" || in.AutoJoin != "":
 		err = errs.New(http.StatusBadRequest, wire.Unsupported, "client certificates and auto_join are not supported: give leader_api_addr and join_token")
 	case in.LeaderAPIAddr == "":
-		err = errs.New(http.StatusBadRequest, wire.BadRequest, "leader_api_addr is missing: the URL of a node of the cluster")
+		err = errs.New(http.StatusBadRequest, wire.BadRequest, "leader_api_addr is missing: set it to the URL of a node in the cluster")
 	case in.JoinToken.Reveal() == "":
-		err = errs.New(http.StatusBadRequest, wire.BadRequest, "join_token is missing: make one with 'signet operator raft join-token' on the cluster")
+		err = errs.New(http.StatusBadRequest, wire.BadRequest, "join_token is missing: create one with 'signet "+
+			"operator raft join-token' on the cluster")
 	case rq.Server.Config.Admit == nil:
 		err = errs.New(http.StatusBadRequest, wire.Unsupported, "a development node cannot join a cluster")
 	}
@@ -83,7 +84,7 @@ func joinCluster(rq *rest.Request, in *wire.JoinRequest) (rest.Bare[*wire.JoinRe
 		return rq.Server.Config.Admit(ctx, in.LeaderAPIAddr, string(savedtext.PEM([]byte(in.LeaderCACert))), req)
 	})
 	if err != nil && in.Retry.Value && errors.Is(err, errs.NotAdmitted) {
-		return none, fmt.Errorf("%w; retry has no effect: for a node that keeps trying, configure retry_join", err)
+		return none, fmt.Errorf("%w; retry has no effect: to make the node keep trying, configure retry_join", err)
 	} else if err != nil {
 		return none, err
 	}

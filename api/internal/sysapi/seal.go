@@ -73,7 +73,8 @@ func initCluster(rq *rest.Request, in *wire.InitRequest) (rest.Bare[*wire.InitRe
 		return none, err
 	}
 	if rq.HTTP.Context().Err() != nil {
-		rq.Server.Log.Warn("the cluster was initialized, and the client may have hung up; only if nobody received the shares, stop this node, empty its data directory and initialize it again")
+		rq.Server.Log.Warn("the cluster was initialized, but the client may have disconnected; if nobody received " +
+			"the shares (and only then), stop this node, empty its data directory, and initialize it again")
 	}
 	return rest.Bare[*wire.InitResponse]{Value: made.Response}, nil
 }
@@ -116,7 +117,8 @@ func describeSeal(rq *rest.Request, st sealing.SealStatus) rest.Bare[*wire.SealS
 func unseal(rq *rest.Request, in *wire.UnsealRequest) (rest.Bare[*wire.SealStatus], error) {
 	var none rest.Bare[*wire.SealStatus]
 	if in.Migrate.Value {
-		err := errs.New(http.StatusBadRequest, wire.Unsupported, "an unseal does not migrate the seal: give the shares without migrate, then call sys/migrate-seal")
+		err := errs.New(http.StatusBadRequest, wire.Unsupported, "migrate is not supported while unsealing: submit "+
+			"the shares without migrate, then call sys/migrate-seal")
 		return none, err
 	}
 	if in.Reset.Value {
@@ -125,7 +127,8 @@ func unseal(rq *rest.Request, in *wire.UnsealRequest) (rest.Bare[*wire.SealStatu
 			return describeSeal(rq, st), err
 		}
 	} else if in.Nonce != "" {
-		rq.Warnings().Warn("nonce has no effect without reset; a share for a rekey or a new root token goes to that ceremony's update endpoint")
+		rq.Warnings().Warn("nonce has no effect without reset; to submit a share for a rekey or a new root token, " +
+			"use sys/rekey/update or sys/generate-root/update")
 	}
 	st, err := rq.Server.KMS.Sealing.Unseal(rq.Context(), rq.Origin, savedtext.Secret(in.Key.Reveal()))
 	if err != nil {

@@ -237,7 +237,8 @@ func rewrap(rq *rest.Request, in *wire.RewrapRequest) (any, error) {
 	out := newBatchResponse(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.RewrapItem) string { return it.Reference })
 	setBatchStatus(rq, results, in.PartialFailureResponseCode, http.StatusOK)
 	if rq.Status == http.StatusOK && !in.PartialFailureResponseCode.Set { // the status is set only if an item failed
-		rq.Warnings().Warn("some items were not rewrapped, and have an error in place of a ciphertext; partial_failure_response_code=400 makes the status say so")
+		rq.Warnings().Warn("some items were not rewrapped, and have an error in place of a ciphertext; to get an " +
+			"error status in this case, set partial_failure_response_code=400")
 	}
 	return out, nil
 }

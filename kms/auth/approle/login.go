@@ -141,13 +141,13 @@ func describeMistake(roleID, secretID string) string {
 	case roleID == "":
 		return "role_id is missing"
 	case credential.HasForm(roleID, credential.FormSecretID) && secretID != "" && !credential.HasForm(secretID, credential.FormSecretID):
-		return "role_id and secret_id seem to be swapped: role_id holds a secret id"
+		return "role_id and secret_id seem to be swapped: role_id contains a secret ID"
 	case roleFlaw != "":
 		return "role_id " + roleFlaw
 	case secretFlaw != "":
 		return "secret_id " + secretFlaw
 	case !credential.HasForm(roleID, credential.FormUUID):
-		return "role_id is not a UUID, as it is unless one was chosen; if it is the role's name, read the id with signet approle role-id ROLE"
+		return "role_id is not a UUID; if you sent the role's name, get its ID with signet approle role-id ROLE"
 	case secretID == "":
 		return "no secret_id was sent, which a role requires unless its bind_secret_id is false"
 	}

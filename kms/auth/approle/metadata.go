@@ -30,7 +30,7 @@ func secretIDMetadata(c *node.Call, r *authstate.AppRole, requested map[string]s
 		delete(kept, "role_name") // each login adds role_name itself
 	}
 	if len(requested) > 0 && !maps.Equal(requested, kept) {
-		c.Warn("the secret id inherits the metadata of the current login: choosing metadata for your own role needs sudo")
+		c.Warn("the secret ID inherits the metadata of the current login: choosing metadata for your own role needs sudo")
 	}
 	return kept
 }

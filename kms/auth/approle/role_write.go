@@ -122,10 +122,12 @@ func setRoleID(c *node.Call, role *authstate.AppRole, id wire.String) error {
 		return nil
 	}
 	if !printableASCII(id.Value, credential.MaxRoleID) || gate.LooksSecret(id.Value) {
-		return field.Errorf("role_id", "role_id must be 1 to %d printable ASCII characters without spaces, and must not look like a token, a secret id or a share, because it is not kept secret", credential.MaxRoleID)
+		return field.Errorf("role_id", "role_id must be 1 to %d printable ASCII characters without spaces, and must "+
+			"not look like a token, a secret ID or a share, because it is not kept secret", credential.MaxRoleID)
 	}
 	if holder := c.View.AppRoleByID(id.Value); holder != nil && mountOf(c, holder) != mountOf(c, role) {
-		return field.Errorf("role_id", "role_id already in use at another auth method: role ids are unique across mounts, so choose another")
+		return field.Errorf("role_id", "role_id already in use at another auth method: role IDs are unique across "+
+			"mounts, so choose another")
 	}
 	role.RoleID = id.Value
 	return nil
@@ -142,7 +144,7 @@ func printableASCII(s string, limit int) bool {
 // checkSupported rejects Vault role options that Signet does not implement.
 func checkSupported(req *wire.AppRoleRequest) error {
 	if req.LocalSecretIDs.Value {
-		return errs.InField("local_secret_ids", errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret ids are always replicated"))
+		return errs.InField("local_secret_ids", errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret IDs are always replicated"))
 	}
 	return nil
 }

@@ -44,12 +44,12 @@ type certificateList struct {
 func parseCRL(der []byte) (*certificateList, error) {
 	var list certificateList
 	if rest, err := asn1.Unmarshal(der, &list); err != nil || len(rest) != 0 {
-		return nil, errors.New("want the text of a CRL in PEM, or its DER in base64")
+		return nil, errors.New("expected the text of a CRL in PEM, or its DER in base64")
 	}
 	certificateIssuer := asn1.ObjectIdentifier{2, 5, 29, 29}
 	for _, entry := range list.TBS.Revoked {
 		if slices.ContainsFunc(entry.Extensions, func(e pkix.Extension) bool { return e.Id.Equal(certificateIssuer) }) {
-			return nil, errors.New("it is an indirect CRL; write the CRL of each issuer")
+			return nil, errors.New("indirect CRLs aren't supported; write a separate CRL for each issuer")
 		}
 	}
 	return &list, nil
@@ -59,7 +59,7 @@ func parseCRL(der []byte) (*certificateList, error) {
 func readCRL(text string) (der []byte, _ *certificateList, err error) {
 	repaired := savedtext.PEM([]byte(text))
 	if bytes.Count(repaired, []byte("-----BEGIN")) > 1 {
-		return nil, nil, errors.New("it has several PEM blocks; give each CRL a name of its own")
+		return nil, nil, errors.New("it has several PEM blocks; write each CRL under its own name")
 	}
 	if block, _ := pem.Decode(repaired); block != nil {
 		der = block.Bytes
@@ -160,14 +160,15 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 		case gate.LooksSecret(name):
 			return field.ErrSecretName
 		case req.URL.Value != "":
-			return errs.InField("url", errs.Errorf(errs.Unsupported, "Signet fetches no CRL: download it, and write its text as crl whenever it changes"))
+			return errs.InField("url", errs.Errorf(errs.Unsupported, "Signet doesn't fetch CRLs from a URL: "+
+				"download the CRL, and send it in the crl field whenever it changes"))
 		}
 		der, list, err := readCRL(req.CRL.Value)
 		if err != nil {
 			return field.Errorf("crl", "failed to parse CRL: %v", err)
 		}
 		if old, err := parseCRL(crls[name]); err == nil && list.TBS.ThisUpdate.Before(old.TBS.ThisUpdate) {
-			c.Warn(fmt.Sprintf("the CRL of %s is older than the one that it replaces, of %s",
+			c.Warn(fmt.Sprintf("the new CRL (issued %s) is older than the one that it replaces (issued %s)",
 				list.TBS.ThisUpdate.UTC().Format(time.RFC3339), old.TBS.ThisUpdate.UTC().Format(time.RFC3339)))
 		}
 		crls[name] = der
@@ -179,7 +180,7 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 			return field.Errorf("crl", "the mount's CRLs would have %d KiB as DER, and the limit is %d; have the CA drop expired certificates, or give it a mount of its own", size>>10, maxCRLBytes>>10)
 		}
 		if next := list.TBS.NextUpdate; !next.IsZero() && next.Before(time.Unix(0, c.Now())) {
-			c.Warn("the CRL is in force, but a newer one was due at " + next.UTC().Format(time.RFC3339))
+			c.Warn("the CRL was applied, but it is out of date: its next update was due at " + next.UTC().Format(time.RFC3339))
 		}
 		return nil
 	})
@@ -211,7 +212,7 @@ func (s *Service) changeCRLs(ctx context.Context, c *node.Call, name, operation 
 			}
 		}
 		if freed > 0 {
-			c.Warnf("no CRL lists %d of the revoked certificates any more: they can log in again, unless they have expired", freed)
+			c.Warnf("%d of the revoked certificates are no longer in any CRL: they can log in again, unless they have expired", freed)
 		}
 		return nil
 	})

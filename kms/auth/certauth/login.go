@@ -185,11 +185,13 @@ func (s *Service) CheckRenewal(_ context.Context, c *node.Call, m *mounts.Mount,
 	config, role := c.View.ExternalConfig(m), c.View.ExternalRole(m.RoleName(t.Meta[authstate.LoginRole]))
 	chain, err := x509.ParseCertificates(t.Proof.Reveal())
 	if err != nil || len(chain) == 0 {
-		return errs.Errorf(errs.TokenNotRenewable, "the token has no certificate of its login; log in again")
+		return errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because its login certificate wasn't "+
+			"stored; log in again")
 	}
 	if !settingsOf(config).NoBinding {
 		if len(c.Certificates) == 0 {
-			return errs.Errorf(errs.TokenNotRenewable, "client certificate must be supplied: a renewal needs that of the login, unless %sconfig has disable_binding", m.Path)
+			return errs.Errorf(errs.TokenNotRenewable, "client certificate must be supplied: to renew this token, "+
+				"present the certificate that you logged in with, unless %sconfig has disable_binding", m.Path)
 		}
 		if !chain[0].Equal(c.Certificates[0]) {
 			return errs.Errorf(errs.TokenNotRenewable, "client identity during renewal not matching client identity used during login; log in with the new certificate")
@@ -208,7 +210,8 @@ func (s *Service) CheckRenewal(_ context.Context, c *node.Call, m *mounts.Mount,
 		failed = &result{rule: "closed"}
 	}
 	if failed != nil {
-		return errs.Errorf(errs.TokenNotRenewable, "the certificate of the login is no longer accepted: it fails the rule %q", failed.rule)
+		return errs.Errorf(errs.TokenNotRenewable, "the certificate that you logged in with is no longer accepted: "+
+			"it fails the rule %q", failed.rule)
 	}
 	return nil
 }

@@ -140,11 +140,11 @@ func isOID(text string) bool {
 // warnOfRule warns of a role that admits fewer or more clients than it seems to.
 func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors, req *wire.CertRoleRequest) {
 	if slices.ContainsFunc(r.Names, func(name string) bool { return strings.Contains(name, "://") }) {
-		c.Warn("allowed_names is compared with no URI; put a SPIFFE id into allowed_uri_sans")
+		c.Warn("allowed_names doesn't match URIs; put a SPIFFE ID in allowed_uri_sans instead")
 	}
 	for _, cert := range append([]*x509.Certificate{trusted.pinned}, trusted.cas...) {
 		if cert != nil && cert.NotAfter.Before(time.Unix(0, c.Now())) {
-			c.Warnf("the certificate of %q expired at %s, and admits nobody", cert.Subject, cert.NotAfter.Format(time.RFC3339))
+			c.Warnf("the certificate of %q expired at %s, so nobody can log in with it", cert.Subject, cert.NotAfter.Format(time.RFC3339))
 		}
 	}
 	constrained := slices.ContainsFunc(nameConstraints(r, &x509.Certificate{}), func(n nameConstraint) bool { return n.allowed != nil })
@@ -153,8 +153,8 @@ func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors, req *wire.
 		if meantToConstrain(req) {
 			severity = errs.NeedsAction
 		}
-		c.WarnAs(severity, "the role admits every client certificate of its CA; "+
-			"narrow it with allowed_common_names, allowed_dns_sans or allowed_uri_sans")
+		c.WarnAs(severity, "the role accepts every client certificate from its CA; restrict it with "+
+			"allowed_common_names, allowed_dns_sans, or allowed_uri_sans")
 	}
 }
 

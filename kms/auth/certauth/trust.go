@@ -36,7 +36,7 @@ func readCertificates(text string) (certs []*x509.Certificate, _ error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 || len(certs) != bytes.Count(repaired, []byte("-----BEGIN")) {
-		return nil, errors.New("want the text of whole certificates in PEM, not the name of a file")
+		return nil, errors.New("expected the text of complete certificates in PEM, not the name of a file")
 	}
 	return certs, nil
 }
@@ -55,7 +55,8 @@ func readAnchors(text string) (anchors, error) {
 	case err != nil:
 		return anchors{}, err
 	case slices.ContainsFunc(certs[1:], func(c *x509.Certificate) bool { return !c.IsCA }):
-		return anchors{}, errors.New("a role has CA certificates, or one client's certificate that comes first; give each client a role of its own")
+		return anchors{}, errors.New("a role can trust either CA certificates or a single client certificate, which " +
+			"must come first; give each client a role of its own")
 	case !certs[0].IsCA:
 		return anchors{pinned: certs[0], issuers: certs[1:]}, nil
 	}

@@ -65,8 +65,8 @@ func widening(old, next *authstate.ExternalRole, bindings Bindings) []string {
 	if changes == nil {
 		return nil
 	}
-	return []string{"the role may admit more than before: " + shorten(gate.Scrub(strings.Join(changes, "; ")), 2<<10) +
-		"; a write replaces each list or map that it has, so repeat what is to stay"}
+	return []string{"the role may now allow more logins than before: " + shorten(gate.Scrub(strings.Join(changes, "; ")), 2<<10) +
+		"; a write replaces each list or map that you send, so include the entries that you want to keep"}
 }
 
 // narrows reports whether the bindings of next may reject a credential that those of old admit.
@@ -88,7 +88,7 @@ func loosened(old, next []Binding) (changes []string) {
 		case same == nil:
 			changes = append(changes, was.Name+" is no longer bound")
 		case !slices.ContainsFunc(same, func(b Binding) bool { return b.beyond(was) < 0 }):
-			changes = append(changes, fmt.Sprintf("%s now admits %.200q", was.Name, same[0].Values[same[0].beyond(was)]))
+			changes = append(changes, fmt.Sprintf("%s now allows %.200q", was.Name, same[0].Values[same[0].beyond(was)]))
 		}
 	}
 	return changes

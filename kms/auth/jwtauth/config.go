@@ -86,7 +86,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 }
 
 // stillInUse follows the error of a write that would have left a mount without keys.
-const stillInUse = "; the old settings and keys are still in use: to drop the keys, write the current settings again"
+const stillInUse = "; the old settings and keys are still in use: to clear the cached keys, write the current settings again"
 
 // tryKeySets fetches the keys of i, which come from the field source. It returns an error only if a URL fails that the
 // settings old don't have with the same CA. Other failures get a warning, as do all if old is nil.
@@ -112,8 +112,8 @@ func (s *Service) tryDiscovery(ctx context.Context, c *node.Call, i *issuer, old
 	failing := "logins fail until the keys can be fetched"
 	if err == nil {
 		if p, _ := i.Keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
-			c.Warn(fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, "+
-				"whose tokens are then refused; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
+			c.Warn(fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, so "+
+				"its tokens will be rejected; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
 		}
 		if config.ClientID != "" {
 			_, err = s.endpoints(ctx, i)
@@ -182,17 +182,21 @@ func checkConfig(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) er
 	case config.ClientID != "" && !discovery:
 		return field.Errorf("oidc_discovery_url", "'oidc_discovery_url' must be set for OIDC")
 	case config.DefaultRole != "" && !mountpath.ValidName(config.DefaultRole):
-		return field.Errorf("default_role", "'default_role' is not the name of a role")
+		return field.Errorf("default_role", "'default_role' is not a valid role name: use only letters, digits, "+
+			"'.', '_', and '-'")
 	case slices.ContainsFunc([]string{config.Issuer, config.DefaultRole}, gate.LooksSecret):
-		return badRequest("'bound_issuer' or 'default_role' looks like a token, and the settings are shown in clear")
+		return badRequest("'bound_issuer' or 'default_role' looks like a token, and the settings are shown in plaintext")
 	case slices.ContainsFunc(config.Algs, func(alg string) bool { return !slices.Contains(keysource.Algs(), jose.Alg(alg)) }):
-		return field.Errorf("jwt_supported_algs", "invalid jwt_supported_algs: the algorithms are %v", keysource.Algs())
+		return field.Errorf("jwt_supported_algs", "invalid jwt_supported_algs: the supported algorithms are %v", keysource.Algs())
 	case config.ResponseMode != "" && config.ResponseMode != "query":
-		return field.Errorf("oidc_response_mode", "'oidc_response_mode' must be query: Signet has no form_post")
+		return field.Errorf("oidc_response_mode", "'oidc_response_mode' must be query: Signet doesn't support form_post")
 	case slices.ContainsFunc(config.ResponseTypes, func(typ string) bool { return typ != "code" }):
-		return field.Errorf("oidc_response_types", "'oidc_response_types' must be code: Signet has no implicit flow")
+		return field.Errorf("oidc_response_types", "'oidc_response_types' must be code: Signet doesn't support the "+
+			"implicit flow")
 	case len(req.ProviderConfig) != 0:
-		return field.Errorf("provider_config", "Signet has no 'provider_config', and asks no provider's own API for groups; have the provider put them into a claim, and bind that with 'bound_claims'")
+		return field.Errorf("provider_config", "'provider_config' isn't supported, because Signet doesn't fetch "+
+			"groups from a provider's API; have the provider put the groups in a claim, and bind that with "+
+			"'bound_claims'")
 	}
 	return nil
 }

@@ -182,7 +182,7 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 		// As in Vault, userinfo wins over the ID token, and a login goes on without it.
 		if info, err := s.userinfo(ctx, r, v); err != nil {
 			v.remark = "; userinfo was not used: " + err.Error()
-			c.Warn("the provider's userinfo could not be used, so only the claims of the ID token count")
+			c.Warn("the provider's userinfo could not be used, so only the ID token's claims were checked")
 		} else {
 			maps.Copy(v.claims, info)
 		}

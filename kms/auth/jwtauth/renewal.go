@@ -89,7 +89,8 @@ func (c claims) smallest(room int) []byte {
 }
 
 func errNoLongerAccepted(rule string) error {
-	return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login is no longer accepted: it fails the rule %q; log in again", rule)
+	return errs.Errorf(errs.TokenNotRenewable, "the JWT that you logged in with is no longer accepted: it fails the "+
+		"rule %q; log in again", rule)
 }
 
 // CheckRenewal implements auth.Renewer. The mount must still trust the issuer of the login, the role must
@@ -111,7 +112,8 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	unreadable := json.Unmarshal(t.Proof.Reveal(), &p)
 	kept, err := parseClaims([]byte(p.Claims))
 	if a.Config == nil || unreadable != nil || err != nil {
-		return errs.Errorf(errs.TokenNotRenewable, "the claims of the login cannot be checked; log in again")
+		return errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because the claims from its login "+
+			"cannot be checked; log in again")
 	}
 	config := a.Config.JWT.For(kept.text("iss"))
 	switch {

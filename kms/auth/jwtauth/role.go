@@ -120,7 +120,8 @@ func warnOfPublicIssuer(c *node.Call, config *authstate.JWTConfig, roles ...*aut
 		if !slices.ContainsFunc(compile(r).bounds, func(b bound) bool {
 			return slices.Contains(owners, strings.TrimPrefix(b.claim, "/")) && !slices.ContainsFunc(b.texts, anyOwner)
 		}) {
-			c.Warnf("the role %s binds no repository, project, owner or subject, and anybody can get tokens of %s: add %s to 'bound_claims'", role.ShortName(), issuer, owners[0])
+			c.Warnf("the role %s isn't restricted to a repository, project, owner, or subject, and anybody can get "+
+				"tokens from %s: add %s to 'bound_claims'", role.ShortName(), issuer, owners[0])
 		}
 	}
 }
@@ -156,7 +157,8 @@ func change(r *authstate.JWTRule, req *wire.JWTRoleRequest) (err error) {
 		}
 	}
 	if req.VerboseOIDCLogging.Value {
-		return field.Errorf("verbose_oidc_logging", "Signet has no 'verbose_oidc_logging', which would log tokens; the audit record of a refused login has its cause")
+		return field.Errorf("verbose_oidc_logging", "'verbose_oidc_logging' isn't supported, because it would log "+
+			"tokens; to see why a login was denied, read its audit record")
 	}
 	return errs.First(
 		choose(&r.OIDC, "role_type", req.RoleType, "jwt", "oidc"), choose(&r.Glob, "bound_claims_type", req.BoundClaimsType, "string", "glob"),
@@ -171,7 +173,7 @@ func choose(to *bool, name string, from wire.String, no, yes string) error {
 	case no, yes:
 		*to = from.Value == yes
 	default:
-		return field.Errorf(name, "invalid '%s': want %s or %s", name, no, yes)
+		return field.Errorf(name, "invalid '%s': must be %s or %s", name, no, yes)
 	}
 	return nil
 }
@@ -185,11 +187,13 @@ func checkRule(r *authstate.JWTRule, compiled *rule) error {
 	case slices.Contains(r.Audiences, ""):
 		return field.Errorf("bound_audiences", "'bound_audiences' has an empty item")
 	case r.OIDC && len(r.RedirectURIs) == 0:
-		return field.Errorf("allowed_redirect_uris", "'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified; for the tokens of CI jobs and the like, set role_type=jwt")
+		return field.Errorf("allowed_redirect_uris", "'allowed_redirect_uris' must be set if 'role_type' is 'oidc' "+
+			"or unspecified; for CI jobs and other services, set role_type=jwt")
 	case r.OIDC && r.AudienceClaim != "":
 		return field.Errorf("audience_claim", "'audience_claim' requires role_type=jwt, because an ID token always names its client in aud")
 	case !r.OIDC && len(r.Audiences) == 0:
-		return field.Errorf("bound_audiences", "'bound_audiences' is required: without it, a token that was made for any other service would log in")
+		return field.Errorf("bound_audiences", "'bound_audiences' is required: without it, a token that was issued "+
+			"for any other service could log in")
 	case !r.OIDC && !compiled.narrows(r):
 		return field.Errorf("bound_claims", "the role needs 'bound_subject', or an entry in 'bound_claims' that not every token matches: "+
 			"at an issuer such as GitHub, anybody can get a token with any audience")
@@ -228,7 +232,8 @@ func warningsOf(r *authstate.JWTRule, compiled *rule) (warnings []string) {
 	for _, b := range compiled.bounds {
 		switch {
 		case slices.Contains(b.texts, ""):
-			warnings = append(warnings, fmt.Sprintf("'bound_claims': %.100q has an empty value, which matches only an empty claim; is a variable not set?", b.claim))
+			warnings = append(warnings, fmt.Sprintf("'bound_claims': %.100q has an empty value, which matches only "+
+				"an empty claim; check for an unset variable", b.claim))
 		case slices.ContainsFunc(b.texts, func(text string) bool { return strings.Contains(text, ",") && !strings.Contains(text, "=") }): // a distinguished name has both
 			warnings = append(warnings, fmt.Sprintf("'bound_claims': %.100q has one value with a comma in it; for several, give a list, or repeat --bound-claim", b.claim))
 		}
@@ -237,13 +242,18 @@ func warningsOf(r *authstate.JWTRule, compiled *rule) (warnings []string) {
 		applies bool
 		text    string
 	}{
-		{r.GroupsClaim != "", "'groups_claim' has no effect, since Signet has no groups; admit a group with 'bound_claims', and give the role its policies"},
-		{r.OIDC && !compiled.narrows(r), "the role admits everybody whom the provider lets log in to this client; narrow it with 'bound_claims' or 'bound_subject'"},
+		{r.GroupsClaim != "", "'groups_claim' has no effect, since Signet has no groups; match the group in " +
+			"'bound_claims', and set the policies on the role"},
+		{r.OIDC && !compiled.narrows(r), "the role accepts everybody who can log in to this client at the provider; " +
+			"restrict it with 'bound_claims' or 'bound_subject'"},
 		{!r.OIDC && (len(r.RedirectURIs) != 0 || len(r.Scopes) != 0 || r.MaxAge != 0), "'allowed_redirect_uris', 'oidc_scopes' and 'max_age' have no effect on a role of the type jwt"},
 		{r.OIDC && (r.ExpirationLeeway != 0 || r.NotBeforeLeeway != 0), "'expiration_leeway' and 'not_before_leeway' have no effect on a role of the type oidc"},
-		{!r.Glob && slices.ContainsFunc(compiled.bounds, bound.hasStar), "a * in 'bound_claims' matches only itself, unless 'bound_claims_type' is glob"},
-		{strings.Contains(r.Subject, "*"), "a * in 'bound_subject' matches only itself; for a pattern, bind sub in 'bound_claims', and set 'bound_claims_type' to glob"},
-		{!r.UserClaimPointer && strings.HasPrefix(r.UserClaim, "/"), "'user_claim' is a name and not a JSON pointer, unless 'user_claim_json_pointer' is true"},
+		{!r.Glob && slices.ContainsFunc(compiled.bounds, bound.hasStar), "a * in 'bound_claims' is not a wildcard " +
+			"unless 'bound_claims_type' is glob"},
+		{strings.Contains(r.Subject, "*"), "a * in 'bound_subject' is not a wildcard; for a pattern, bind sub in " +
+			"'bound_claims', and set 'bound_claims_type' to glob"},
+		{!r.UserClaimPointer && strings.HasPrefix(r.UserClaim, "/"), "'user_claim' is treated as a claim name, not " +
+			"a JSON pointer, unless 'user_claim_json_pointer' is true"},
 	} {
 		if w.applies {
 			warnings = append(warnings, w.text)

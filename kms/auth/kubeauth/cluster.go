@@ -68,7 +68,8 @@ const (
 	byCaller   = "the caller's own token"
 )
 
-const callerNeeds = "each caller's token reviews itself: it needs the API server's audience besides the role's, and the ClusterRole system:auth-delegator"
+const callerNeeds = "each caller's token is used for its own TokenReview: it needs both the API server's audience " +
+	"and the role's, and the ClusterRole system:auth-delegator"
 
 // credentials returns the CA that verifies the API server, and the bearer. That of byCaller lacks its token.
 //

@@ -60,7 +60,8 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 
 func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if k.Host == "" {
-		return field.Errorf("kubernetes_host", "no host provided: kubernetes_host is the URL of the API server, which in its own Pods is https://kubernetes.default.svc")
+		return field.Errorf("kubernetes_host", "no host provided: set kubernetes_host to the URL of the API server, "+
+			"such as https://kubernetes.default.svc from inside the cluster")
 	}
 	if err := s.policy.CheckURL(k.Host); err != nil {
 		return field.Errorf("kubernetes_host", "kubernetes_host: %v", err)

@@ -238,9 +238,11 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	case t.Aborted() != nil:
 		return t.Aborted()
 	case errors.As(t.err, &noVerdict{}):
-		return errs.Errorf(errs.Busy, "the Kubernetes API server gave no verdict on the JWT of the login; the token keeps its TTL, so try again shortly")
+		return errs.Errorf(errs.Busy, "the token wasn't renewed because the Kubernetes API server couldn't check "+
+			"its service account JWT; the token keeps its TTL, so try again shortly")
 	case t.FailedRule() == "expiry":
-		return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login has expired; log in again with the Pod's current one")
+		return errs.Errorf(errs.TokenNotRenewable, "the JWT that you logged in with has expired; log in again with "+
+			"the Pod's current JWT")
 	}
-	return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login is no longer accepted: it fails the rule %q", t.FailedRule())
+	return errs.Errorf(errs.TokenNotRenewable, "the JWT that you logged in with is no longer accepted: it fails the rule %q", t.FailedRule())
 }

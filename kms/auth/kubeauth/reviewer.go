@@ -49,7 +49,7 @@ func checkReviewer(c *node.Call, text string) error {
 	case left < shortReviewerLife:
 		severity = errs.NeedsAction
 	}
-	c.WarnAs(severity, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
+	c.WarnAs(severity, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", after which all logins will fail")
 	return nil
 }
 

@@ -63,7 +63,8 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 			return err
 		}
 		if slices.ContainsFunc(slices.Concat(r.Names, r.Namespaces), func(name string) bool { return strings.ContainsAny(name, ":/ ") }) {
-			c.Warn("an entry with a colon, a slash or a space matches nothing: give names and namespaces apart, each in its own list")
+			c.Warn("an entry with a colon, a slash or a space matches nothing: put service account names and " +
+				"namespaces in their separate lists")
 		}
 		role.Kubernetes = &r
 		return checkRule(&r)

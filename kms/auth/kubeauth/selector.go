@@ -25,19 +25,21 @@ func parseSelector(text string) (selector, error) {
 		MatchExpressions selector          `json:"matchExpressions"`
 	}
 	if json.Unmarshal([]byte(text), &given, json.RejectUnknownMembers(true)) != nil {
-		return nil, errors.New(`want JSON with matchLabels or matchExpressions, such as {"matchLabels": {"team": "shop"}}; YAML is not read`)
+		return nil, errors.New("expected JSON with matchLabels or matchExpressions, such as {\"matchLabels\": " +
+			"{\"team\": \"shop\"}}; YAML is not supported")
 	}
 	s := given.MatchExpressions
 	for _, key := range slices.Sorted(maps.Keys(given.MatchLabels)) {
 		s = append(s, requirement{key, "In", []string{given.MatchLabels[key]}})
 	}
 	if len(s) == 0 {
-		return nil, errors.New(`it is empty; to admit every namespace, set bound_service_account_namespaces to "*"`)
+		return nil, errors.New("it is empty; to allow every namespace, set bound_service_account_namespaces to \"*\"")
 	}
 	for _, r := range s {
 		takesValues, known := map[string]bool{"In": true, "NotIn": true, "Exists": false, "DoesNotExist": false}[r.Operator]
 		if r.Key == "" || !known || takesValues != (len(r.Values) != 0) {
-			return nil, errors.New("each expression needs a key, and the operator In or NotIn with values, or Exists or DoesNotExist without")
+			return nil, errors.New("each expression needs a key and an operator: In or NotIn (with values), or " +
+				"Exists or DoesNotExist (without values)")
 		}
 	}
 	return s, nil

@@ -27,23 +27,23 @@ var forms = []struct {
 	length  int    // of every such value; 0 if it varies
 	is      string // what the value is, and where it belongs
 }{
-	{formOther, regexp.MustCompile(`^(?i)bearer `), 0, `begins with "Bearer", which belongs only in the header Authorization, once`},
+	{formOther, regexp.MustCompile(`^(?i)bearer `), 0, "begins with \"Bearer\"; use that prefix only in the Authorization header, and only once"},
 	{formOther, regexp.MustCompile("^[\"'`]"), 0, "begins with a quotation mark; remove the quotes, as jq -r does"},
-	{formOther, regexp.MustCompile(`^(null$|None$|undefined$|\$[{(A-Za-z]|%\w+%$|\{\{|<)`), 0, "is a placeholder, or what a script prints for a missing value; check the variable that it comes from"},
-	{FormToken, regexp.MustCompile(`^sgt\.`), TokenLength, "is an auth token, which is sent as the client token, as it is"},
-	{FormToken, regexp.MustCompile(`^sgb\.`), 0, "is a batch token, which is sent as the client token, as it is"},
-	{FormWrapping, regexp.MustCompile(`^sgw\.`), wrappingLength, "is a wrapping token; exchange it for its content at sys/wrapping/unwrap, as signet unwrap does"},
-	{FormSecretID, regexp.MustCompile(`^sgs\.`), TokenLength, "is a secret id, which goes into the secret_id of an AppRole login, as with signet approle login"},
-	{formOther, regexp.MustCompile(`^sgr\.`), 0, "is an OAuth refresh token, which only its issuer's token and revocation endpoints take"},
-	{formOther, regexp.MustCompile(`^sgc\.`), 0, "is an OAuth authorization code, which only its issuer's token endpoint takes"},
-	{formOther, regexp.MustCompile(`^sgo\.`), 0, "is an opaque access token, which is verified and revoked below jwt/, and gives no access to this API"},
+	{formOther, regexp.MustCompile(`^(null$|None$|undefined$|\$[{(A-Za-z]|%\w+%$|\{\{|<)`), 0, "is a placeholder or an unset value; check the variable that it comes from"},
+	{FormToken, regexp.MustCompile(`^sgt\.`), TokenLength, "is an auth token; use it directly as the client token, for example in SIGNET_TOKEN"},
+	{FormToken, regexp.MustCompile(`^sgb\.`), 0, "is a batch token; use it directly as the client token, for example in SIGNET_TOKEN"},
+	{FormWrapping, regexp.MustCompile(`^sgw\.`), wrappingLength, "is a wrapping token; unwrap it first, at sys/wrapping/unwrap or with signet unwrap"},
+	{FormSecretID, regexp.MustCompile(`^sgs\.`), TokenLength, "is a secret ID; exchange it for a token with signet approle login"},
+	{formOther, regexp.MustCompile(`^sgr\.`), 0, "is an OAuth refresh token, which only its issuer's token and revocation endpoints accept"},
+	{formOther, regexp.MustCompile(`^sgc\.`), 0, "is an OAuth authorization code, which only its issuer's token endpoint accepts"},
+	{formOther, regexp.MustCompile(`^sgo\.`), 0, "is an opaque access token, which gives no access to this API; to verify or revoke it, use the jwt/ endpoints"},
 	{formOther, regexp.MustCompile(`^sgj1\.`), 0, "is a join token, which only lets a node join a cluster"},
-	{formOther, regexp.MustCompile(`^eyJ[\w-]+\.`), 0, "is a JWT, which is verified and revoked below jwt/, and gives no access to this API"},
-	{formOther, regexp.MustCompile(`^(hv[sbr]\.|[sb]\.[\w-]{24})`), 0, "has the form of a token of Vault or OpenBao, which Signet does not accept; check VAULT_TOKEN and ~/.vault-token"},
-	{formOther, regexp.MustCompile(`^([0-9a-fA-F]{96}|A[A-Za-z0-9+/]{63})$`), 0, "has the form of a share, which unseals a node or helps to generate a root token"},
+	{formOther, regexp.MustCompile(`^eyJ[\w-]+\.`), 0, "is a JWT, which gives no access to this API; to verify or revoke it, use the jwt/ endpoints"},
+	{formOther, regexp.MustCompile(`^(hv[sbr]\.|[sb]\.[\w-]{24})`), 0, "looks like a token from Vault or OpenBao, which Signet does not accept; check VAULT_TOKEN and ~/.vault-token"},
+	{formOther, regexp.MustCompile(`^([0-9a-fA-F]{96}|A[A-Za-z0-9+/]{63})$`), 0, "looks like an unseal key share, which is only for unsealing a node, rekeying, or generating a root token"},
 	{formOther, regexp.MustCompile(`^(-----BEGIN PGP|w[cV][A-Za-z0-9+/]{100})`), 0, "is still encrypted with OpenPGP; decrypt it first"},
-	{FormAccessor, regexp.MustCompile(`^([0-9A-Za-z]{24}|[0-9a-f]{32}|batch:[0-9a-f]{24})$`), 0, "has the form of an accessor, which only names a token, at the endpoints that end in -accessor"},
-	{FormUUID, regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`), 0, "is a UUID, as a role id and the accessor of a secret id are"},
+	{FormAccessor, regexp.MustCompile(`^([0-9A-Za-z]{24}|[0-9a-f]{32}|batch:[0-9a-f]{24})$`), 0, "looks like an accessor, which only identifies a token; use it at an endpoint that ends in -accessor"},
+	{FormUUID, regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`), 0, "is a UUID, so it may be a role ID or the accessor of a secret ID"},
 }
 
 // Misplaced says why text is not what a request should hold, as in "is a join token, which …". It returns

@@ -26,8 +26,8 @@ const (
 
 // Errors of [OpaqueKey.Open].
 var (
-	ErrOpaqueForm = errors.New("the opaque token is cut off, or has other text in or after it")
-	ErrOpaqueKey  = errors.New("the opaque token does not open: it was changed, or another issuer made it")
+	ErrOpaqueForm = errors.New("the opaque token is truncated, or contains extra text")
+	ErrOpaqueKey  = errors.New("the opaque token can't be decrypted: it was modified, or it comes from another issuer")
 )
 
 // IsOpaqueToken reports whether text has the prefix of an opaque access token.

@@ -18,7 +18,7 @@ const (
 )
 
 var (
-	errCrowded = fmt.Errorf("%d requests are waiting for them already", maxWaiting)
+	errCrowded = fmt.Errorf("%d requests are already waiting for the keys", maxWaiting)
 	errNotYet  = errors.New("the first fetch has not finished")
 )
 

@@ -61,7 +61,7 @@ func (r *remote) discover(ctx context.Context) (*Provider, error) {
 	case json.Unmarshal(body, p) != nil || p.Issuer == "" || p.JWKSURI == "":
 		return nil, fmt.Errorf("%s is not a JSON object with issuer and jwks_uri", base+wellKnown)
 	case strings.TrimSuffix(p.Issuer, "/") != base && p.Issuer != r.issuer: // section 4.3
-		return nil, fmt.Errorf("the document names the issuer %.200q, which is neither its own URL nor the bound issuer", p.Issuer)
+		return nil, fmt.Errorf("the document names the issuer %.200q, which matches neither the discovery URL nor bound_issuer", p.Issuer)
 	}
 	return p, nil
 }
@@ -77,7 +77,7 @@ func (r *remote) get(ctx context.Context, url string) ([]byte, error) {
 		return nil, err
 	}
 	if resp.Status != http.StatusOK {
-		return nil, fmt.Errorf("%.200s answered with status %d", url, resp.Status)
+		return nil, fmt.Errorf("%.200s responded with status %d", url, resp.Status)
 	}
 	return resp.Body, nil
 }

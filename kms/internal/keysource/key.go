@@ -73,7 +73,7 @@ func checkUsable(keys []key) error {
 func parseJWK(raw []byte) key {
 	public, err := jose.ParseForeignJWK(raw)
 	if err == nil && !slices.ContainsFunc(Algs(), func(a jose.Alg) bool { return public.CheckVerify(a) == nil }) {
-		err = errors.New("its use, key_ops or alg is not that of a supported signature")
+		err = errors.New("its use, key_ops, or alg doesn't allow a supported signature algorithm")
 	}
 	if err != nil {
 		var named struct {
@@ -143,7 +143,7 @@ func parsePasted(text string) (keys []key, err error) {
 		keys = append(keys, k)
 	}
 	if len(keys) == 0 || len(keys) != bytes.Count(raw, []byte("-----BEGIN")) {
-		return nil, errors.New("want the text of a whole public key or certificate in PEM, of a JWK, or of a JWK Set")
+		return nil, errors.New("expected a complete public key or certificate in PEM, a JWK, or a JWK Set")
 	}
 	return keys, nil
 }

@@ -93,7 +93,7 @@ func parseRoots(text string) (*x509.CertPool, error) {
 		roots.AddCert(cert)
 	}
 	if n == 0 || n != strings.Count(text, "-----BEGIN") {
-		return nil, errors.New("want the text of CA certificates in PEM, each of them whole")
+		return nil, errors.New("expected the text of complete CA certificates in PEM")
 	}
 	return roots, nil
 }

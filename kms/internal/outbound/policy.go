@@ -19,7 +19,7 @@ type Policy struct {
 }
 
 // ErrAddress marks a destination that the policy refuses.
-var ErrAddress = errors.New("the node does not connect there")
+var ErrAddress = errors.New("the node isn't allowed to connect to this address")
 
 // forbidden lists the destinations that are neither link-local nor multicast, and still no server's.
 var forbidden = []netip.Prefix{
@@ -62,7 +62,7 @@ func (p Policy) CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
-		return errors.New("want a URL that begins with https://")
+		return errors.New("expected a URL that begins with https://")
 	case u.User != nil:
 		return errors.New("the URL must not have a user name or password")
 	}

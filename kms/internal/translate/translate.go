@@ -20,7 +20,8 @@ import (
 
 // ErrOutcomeLost means that an action completed, but the audit log failed permanently before the
 // result was recorded.
-var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the disk under the audit log failed before the outcome was recorded; this node stops: check the result on another node before trying again")
+var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the audit log's disk failed before the outcome was recorded, "+
+	"so this node is stopping; check the result on another node before trying again")
 
 // Outcome classifies err for the audit record: ok, refused (the caller's fault), failed (the
 // server's fault), withheld (the client disconnected) or unknown (the write may still be applied).

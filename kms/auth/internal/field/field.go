@@ -29,7 +29,8 @@ const (
 )
 
 // ErrSecretName refuses a name for which gate.LooksSecret is true.
-var ErrSecretName = Errorf("name", "the name looks like a token, a secret id or a share, and names are visible to anyone who can list them")
+var ErrSecretName = Errorf("name", "the name looks like a token, a secret ID or a share, and names are visible to "+
+	"anyone who can list them")
 
 // ByName returns the fields of a decoded request, keyed by JSON name.
 func ByName(in any) map[string]reflect.Value {
@@ -224,7 +225,8 @@ func CheckMetadata(meta map[string]string) error {
 		size += len(k) + len(v)
 		if gate.LooksSecret(k) || gate.LooksSecret(v) {
 			return errs.Errorf(errs.BadRequest,
-				"metadata looks like a token, a secret id or a share, and is stored and shown in clear; check the entry %.64q", gate.Scrub(k))
+				"metadata looks like a token, a secret ID or a share, and is stored and shown in plaintext; check "+
+					"the entry %.64q", gate.Scrub(k))
 		}
 	}
 	if len(meta) > MaxMeta || size > MaxMetaBytes {
