@@ -139,7 +139,8 @@ func numberMember(field string, value jsontext.Value) ([]byte, error) {
 	return nil, badJWK(field + " is not base64url without padding")
 }
 
-// opsMember parses key_ops, an array of distinct strings (RFC 7517, section 4.3).
+// opsMember parses key_ops, an array of distinct strings (RFC 7517, section 4.3). An empty array counts as absent,
+// because WebCrypto exports one for the public half of a key that was generated only to sign or derive.
 func opsMember(value jsontext.Value) ([]string, error) {
 	wrong := badJWK("key_ops is not an array of distinct strings")
 	var ops []string
@@ -151,7 +152,7 @@ func opsMember(value jsontext.Value) ([]string, error) {
 		ops = append(ops, string(op))
 		return true
 	})
-	if !known || len(ops) == 0 {
+	if !known {
 		return nil, wrong
 	}
 	return ops, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 )
 
@@ -20,8 +21,6 @@ type Provider struct {
 	UserinfoEndpoint      string   `json:"userinfo_endpoint"`
 	TokenAuthMethods      []string `json:"token_endpoint_auth_methods_supported"`
 }
-
-const wellKnown = "/.well-known/openid-configuration"
 
 // remote is a server that publishes keys.
 type remote struct {
@@ -36,7 +35,7 @@ func (r *remote) fetch(ctx context.Context) (keys []key, provider *Provider, err
 	url := r.server.URL
 	if r.discovery {
 		if provider, err = r.discover(ctx); err != nil {
-			return nil, nil, fmt.Errorf("discovery: %w", err)
+			return nil, nil, fmt.Errorf("discovery: %w%s", err, queryAdvice(url))
 		}
 		url = provider.JWKSURI
 	}
@@ -51,19 +50,27 @@ func (r *remote) fetch(ctx context.Context) (keys []key, provider *Provider, err
 }
 
 func (r *remote) discover(ctx context.Context) (*Provider, error) {
-	base := strings.TrimSuffix(strings.TrimSuffix(r.server.URL, wellKnown), "/")
-	body, err := r.get(ctx, base+wellKnown)
+	base, document := jose.DiscoveryURLs(r.server.URL)
+	body, err := r.get(ctx, document)
 	if err != nil {
 		return nil, err
 	}
 	p := &Provider{}
 	switch {
 	case json.Unmarshal(body, p) != nil || p.Issuer == "" || p.JWKSURI == "":
-		return nil, fmt.Errorf("%s is not a JSON object with issuer and jwks_uri", base+wellKnown)
+		return nil, fmt.Errorf("%s is not a JSON object with issuer and jwks_uri", document)
 	case strings.TrimSuffix(p.Issuer, "/") != base && p.Issuer != r.issuer: // section 4.3
 		return nil, fmt.Errorf("the document names the issuer %.200q, which matches neither the discovery URL nor bound_issuer", p.Issuer)
 	}
 	return p, nil
+}
+
+// queryAdvice returns the end of the error for a discovery URL whose query is in the wrong place, or "".
+func queryAdvice(url string) string {
+	if issuer, _ := jose.DiscoveryURLs(url); !strings.Contains(issuer, "?") {
+		return ""
+	}
+	return "; to send a query, give the document's full URL, as in ISSUER/.well-known/openid-configuration?appid=ID"
 }
 
 func (r *remote) get(ctx context.Context, url string) ([]byte, error) {

@@ -117,6 +117,8 @@ func parseBlock(block *pem.Block) key {
 
 // parsePasted reads PEM blocks, a JWK or a JWK Set. The text is stored and shown, so anything private in
 // it is an error. Errors do not quote it.
+//
+// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
 func parsePasted(text string) (keys []key, err error) {
 	raw := bytes.TrimSpace(bytes.TrimPrefix([]byte(text), []byte("\ufeff")))
 	if bytes.HasPrefix(raw, []byte("{")) {
