@@ -66,11 +66,22 @@ func (t *router) explain(r *http.Request) string {
 	if why := t.misplaced(r); why != "" {
 		return why
 	}
-	if advice := lackAdvice(r.URL.Path); advice != "" {
+
+	slashed := t.mayHaveSlashInName(r.URL.Path)
+	advice := lackAdvice(r.URL.Path)
+	// A jwt mount is often named after a method that Signet lacks, such as github or aws.
+	onlyNamedAlike := slashed && advice == lackAdvice("auth/github")
+	if advice != "" && !onlyNamedAlike {
 		return advice
 	}
-	if near := t.nearest(r.URL.Path); near != "" {
+
+	switch near := t.nearest(r.URL.Path, slashed); {
+	case near != "" && slashed:
+		return "no such endpoint; did you mean " + near + "? Also, " + slashAdvice
+	case near != "":
 		return "no such endpoint; did you mean " + near + "?"
+	case slashed:
+		return "no such endpoint; " + slashAdvice
 	}
 	return ""
 }
@@ -127,8 +138,9 @@ func (p *pattern) String() string {
 }
 
 // nearest names the patterns that are one slip away from path. It returns "" if there are none, or
-// too many to help. A misspelt word is more likely than another slip.
-func (t *router) nearest(path string) string {
+// too many to help. A misspelt word is more likely than another slip. If a name may have a slash, that
+// explains an added segment better than any pattern does.
+func (t *router) nearest(path string, slashed bool) string {
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
 		if _, rest, ok := mountpath.CutAppRole(below); ok {
 			path = "/v1/" + mountpath.AppRole + "/" + rest
@@ -142,6 +154,7 @@ func (t *router) nearest(path string) string {
 		switch slip := p.slip(given); {
 		case slip == replaced:
 			misspelt = append(misspelt, p.String())
+		case slip == added && slashed:
 		case slip != unrelated:
 			others = append(others, p.String())
 		}
@@ -160,7 +173,7 @@ func (t *router) nearest(path string) string {
 func (p *pattern) slip(given []string) edit {
 	want := p.segments
 	kind, at := oneEdit(len(given), len(want), func(i, j int) bool {
-		return given[i] == want[j] || isVariable(want[j]) && (want[j] != "{mount}" || !mountpath.Reserved(given[i]))
+		return fitsSegment(given[i], want[j])
 	})
 	telling := func(word string) bool {
 		return word != "v1" && word != "token" && !isVariable(word) && !mountpath.Reserved(word)
