@@ -40,7 +40,7 @@ type JWTAuthConfigRequest struct {
 // JWKSPair is the URL of a JWKS, with the CA certificates of its server.
 type JWKSPair struct {
 	JWKSURL   string `json:"jwks_url" api:"required"` // URL of the JWKS.
-	JWKSCAPEM string `json:"jwks_ca_pem"`             // PEM CA certificates for the URL, or empty for the system's CAs.
+	JWKSCAPEM string `json:"jwks_ca_pem,omitzero"`    // PEM CA certificates for the URL, or empty for the system's CAs.
 	// The only `iss` that these keys may sign. Set it in every item, or else set the mount's `bound_issuer`.
 	BoundIssuer string `json:"bound_issuer,omitzero"`
 }

@@ -39,6 +39,7 @@ func DescribeTokens(r *authstate.TokenSettings) wire.TokenSettingsData {
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
 func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admission, m *mounts.Mount, r *authstate.TokenSettings, req wire.TokenSettings) error {
 	oldPeriod := r.Period
+	oldLimits := tokenLimits(r)
 	if err := errs.First(applyTokenSettings(c, r, &req), checkBatchRole(c, r)); err != nil {
 		return err
 	}
@@ -55,6 +56,7 @@ func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admissio
 	if clock.Seconds(r.MaxTTL) > longest {
 		c.Warnf("token_max_ttl exceeds the auth method's maximum TTL of %s; tokens are capped at that", longest)
 	}
+	field.WarnOfEmptied(c, oldLimits, tokenLimits(r))
 	c.WarnMinor(lifetimeWarnings(r, m)...)
 	warnOfMountType(c, r, m)
 	warnOfTokenType(c, r.TokenType)
@@ -145,5 +147,18 @@ func setAliasMetadata(c *node.Call, to *map[string]string, from wire.Map) error 
 func warnOfTokenType(c *node.Call, typ string) {
 	if typ != "" && c.View.Membership.Level < asWrittenLevel {
 		c.WarnMinor("token_type is not stored until every node is upgraded; tokens are service tokens regardless")
+	}
+}
+
+// tokenLimits returns the limits that the roles of all methods share.
+func tokenLimits(r *authstate.TokenSettings) field.Limits {
+	return field.Limits{
+		"token_ttl":               r.TTL != 0,
+		"token_explicit_max_ttl":  r.ExplicitMax != 0,
+		"token_period":            r.Period != 0,
+		"token_num_uses":          r.Uses != 0,
+		"token_no_default_policy": r.NoDefault,
+		"token_max_ttl":           r.MaxTTL != 0,
+		"token_bound_cidrs":       len(r.TokenCIDRs) != 0,
 	}
 }

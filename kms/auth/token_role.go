@@ -61,6 +61,9 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		if req.AllowedPolicies != nil {
 			c.WarnMinor(missingPolicies(c, role.Allowed)...)
 		}
+		if old != nil {
+			field.WarnOfEmptied(c, tokenRoleLimits(old), tokenRoleLimits(&role))
+		}
 		warnOfTokenType(c, role.TokenType)
 		return &authstate.PutTokenRole{Role: role, Basis: stored.BasedOn(old)}, nil
 	})
@@ -238,4 +241,21 @@ func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string
 		return &authstate.DeleteTokenRole{Name: name}, nil
 	})
 	return err
+}
+
+// tokenRoleLimits returns the limits of a token role.
+func tokenRoleLimits(r *authstate.TokenRole) field.Limits {
+	return field.Limits{
+		"token_ttl":                r.TTL != 0,
+		"token_explicit_max_ttl":   r.ExplicitMax != 0,
+		"token_period":             r.Period != 0,
+		"token_num_uses":           r.Uses != 0,
+		"token_no_default_policy":  r.NoDefault,
+		"token_bound_cidrs":        len(r.BoundCIDRs) != 0,
+		"renewable":                r.NotRenewable,
+		"allowed_policies":         len(r.Allowed) != 0,
+		"allowed_policies_glob":    len(r.AllowedGlobs) != 0,
+		"disallowed_policies":      len(r.Disallowed) != 0,
+		"disallowed_policies_glob": len(r.DisallowedGlobs) != 0,
+	}
 }

@@ -119,7 +119,7 @@ func TestUnknownClientIDGetsWarning(t *testing.T) {
 	} {
 		call := n.Call(c.token, "POST", "jwt/revoke/acme")
 		_, err := n.JWT.Revoke(t.Context(), call, "acme", []jwt.RevokeRequest{{ClientID: c.client}}, false)
-		said := slices.ContainsFunc(call.Warned(errs.Normal), func(w string) bool { return strings.Contains(w, `no application of the name "`+c.client+`"`) })
+		said := slices.ContainsFunc(call.Warned(errs.Normal), func(w string) bool { return strings.Contains(w, `no application named "`+c.client+`"`) })
 		if err != nil || said != c.warns || len(call.Warned(errs.Normal)) > 1 {
 			t.Errorf("%s: %v, warnings %q", c.client, err, call.Warned(errs.Normal))
 		}

@@ -85,7 +85,7 @@ var (
 	UseDPoPNonce         = New(http.StatusBadRequest, wire.UseDPoPNonce, "the DPoP proof is not fresh: create a new one with the nonce from the DPoP-Nonce header")
 
 	UnwrapFailed       = New(http.StatusBadRequest, wire.UnwrapFailed, "the imported key's ciphertext can't be unwrapped")
-	KeyRejected        = New(http.StatusBadRequest, wire.KeyRejected, "the key was not imported")
+	KeyRejected        = New(http.StatusBadRequest, wire.KeyRejected, "the key is not imported")
 	RotationNotAllowed = New(http.StatusBadRequest, wire.RotationNotAllowed, "the key was imported without allow_rotation, so Signet cannot generate versions of it")
 
 	VersionState  = New(http.StatusBadRequest, wire.VersionState, "the state of the key version does not allow this operation")

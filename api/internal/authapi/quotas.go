@@ -35,7 +35,7 @@ func writeQuota(rq *rest.Request, in *wire.QuotaRequest) (rest.Nothing, error) {
 	}
 	path := strings.TrimSuffix(in.Path.Value, "/")
 	if path != "" && !rq.Serves(path) && (strings.HasSuffix(path, "*") || !rq.Serves(path+"/*")) {
-		rq.Call.WarnMinor("no endpoint exists at or below this path, so the rate limit does nothing; check its spelling")
+		rq.Call.WarnMinor("nothing is served at or below this path, so the rate limit does nothing; check its spelling")
 	}
 	return rest.Nothing{}, nil
 }

@@ -121,7 +121,7 @@ func badBody(err error, body []byte) error {
 		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
 	}
 	if errors.Is(err, jsontext.ErrDuplicateName) {
-		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body has a duplicate field: "+savedtext.DescribeDuplicateName(body))
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.DescribeDuplicateName(body))
 	}
 	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
 }

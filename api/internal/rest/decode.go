@@ -53,6 +53,9 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	}
 	if err == nil {
 		rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)
+		if rq.Call != nil {
+			rq.Call.Emptied = emptiedSettings(text, in)
+		}
 		err = rq.limitItems(b, in)
 	}
 	return err

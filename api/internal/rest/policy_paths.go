@@ -58,7 +58,7 @@ func (rq *Request) FlawOfRule(rule string, granted policy.Capability) string {
 	case open, granted == 0 && len(endpoints) > 0:
 		return ""
 	case len(endpoints) == 0:
-		return "no endpoint exists at %q, so the rule for this path does nothing"
+		return "nothing is served at %q, so the rule for this path does nothing"
 	case used == 0 && strings.HasSuffix(rule, "/"):
 		return "the rule for %q does nothing: a path that ends in a slash matches only list requests, which this " +
 			"path doesn't support; add * to match the paths below it"

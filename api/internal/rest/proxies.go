@@ -4,12 +4,14 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
+	"errors"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
@@ -164,8 +166,19 @@ func decodeBase64List(text string) (string, error) {
 }
 
 func pemToDER(text string) (string, error) {
+	blocks, err := savedtext.PEMBlocks([]byte(text))
+	if err != nil {
+		return "", err
+	}
+
+	// A proxy's header isn't pasted text, so every block must also be readable without repairs.
 	var out []byte
-	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+	rest := []byte(text)
+	for range blocks {
+		var block *pem.Block
+		if block, rest = pem.Decode(rest); block == nil {
+			return "", errors.New("a PEM block is malformed")
+		}
 		out = append(out, block.Bytes...)
 	}
 	return string(out), nil

@@ -87,6 +87,23 @@ func warningsOfNulls(body []byte, in any) []string {
 	return []string{"null leaves a setting unchanged; to empty it, send [] instead: " + strings.Join(names, ", ")}
 }
 
+// emptiedSettings returns the settings whose value in the body is what unset shell variables leave behind: a string
+// with nothing but white space and commas.
+func emptiedSettings(body []byte, in any) (names []string) {
+	var members map[string]jsontext.Value
+	if !changesSettings(in) || json.Unmarshal(TrimJSON(body), &members, LenientJSON) != nil {
+		return nil
+	}
+
+	for _, f := range settings.Of(reflect.TypeOf(in).Elem()) {
+		text, err := jsontext.AppendUnquote(nil, members[f.Name])
+		if err == nil && strings.Trim(string(text), ", \t\r\n") == "" {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
 // hasLegacyValue reports whether a token setting is given under its legacy Vault name, such as
 // period for token_period.
 func hasLegacyValue(members map[string]jsontext.Value, name string) bool {

@@ -65,7 +65,9 @@ func MemberRoutes(k *kms.Service) []*rest.Route {
 func joinCluster(rq *rest.Request, in *wire.JoinRequest) (rest.Bare[*wire.JoinResponse], error) {
 	var none rest.Bare[*wire.JoinResponse]
 	var err error
-	switch {
+	switch damage := savedtext.CheckPEM([]byte(in.LeaderCACert)); {
+	case damage != nil:
+		err = errs.Invalid("leader_ca_cert", "can't be read: %v", damage)
 	case in.LeaderClientCert != "" || in.LeaderClientKey.Reveal() != "" || in.AutoJoin != "":
 		err = errs.New(http.StatusBadRequest, wire.Unsupported, "client certificates and auto_join are not supported: give leader_api_addr and join_token")
 	case in.LeaderAPIAddr == "":

@@ -78,6 +78,7 @@ func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, 
 		if err := s.apply(ctx, c, a, &role, &req); err != nil {
 			return nil, err
 		}
+		field.WarnOfEmptied(c, secretLimits(from), secretLimits(&role))
 		return &authstate.PutAppRole{Role: role, Basis: stored.BasedOn(old)}, nil
 	})
 	return err
@@ -147,4 +148,13 @@ func checkSupported(req *wire.AppRoleRequest) error {
 		return errs.InField("local_secret_ids", errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret IDs are always replicated"))
 	}
 	return nil
+}
+
+// secretLimits returns the limits on a role's secret IDs.
+func secretLimits(r *authstate.AppRole) field.Limits {
+	return field.Limits{
+		"secret_id_ttl":         r.SecretTTL != 0,
+		"secret_id_num_uses":    r.SecretUses != 0,
+		"secret_id_bound_cidrs": len(r.SecretCIDRs) != 0,
+	}
 }

@@ -62,6 +62,9 @@ func readCRL(text string) (der []byte, _ *certificateList, err error) {
 		return nil, nil, errors.New("it has several PEM blocks; write each CRL under its own name")
 	}
 	if block, _ := pem.Decode(repaired); block != nil {
+		if err := savedtext.CheckPEM(repaired); err != nil {
+			return nil, nil, err
+		}
 		der = block.Bytes
 	} else {
 		der, _ = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(savedtext.Plain(text)), ""))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/external"
@@ -68,6 +69,9 @@ func (s *Service) Explain(_ context.Context, c *node.Call, req wire.ExplainLogin
 			c.Warn("a real login over the same connection as this request would be denied, because " + notAsked)
 		}
 		presented, err := readCertificates(req.Certificate.Value)
+		if err == nil {
+			err = savedtext.CheckPEM([]byte(req.Certificate.Value))
+		}
 		if err != nil {
 			a.Fail("client_certificate", errNoCertificate, "certificate: %v", err)
 			return nil

@@ -66,6 +66,9 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		if err != nil {
 			return field.Errorf("certificate", "failed to parse certificate: %v", err)
 		}
+		if err := field.CheckPEM("certificate", req.Certificate.Value); err != nil {
+			return err
+		}
 		if trusted.pinned != nil && !forClients(trusted.pinned) {
 			return field.Errorf("certificate", "nonCA certificates should have TLS client authentication set as an extended key usage")
 		}

@@ -23,6 +23,8 @@ const (
 
 // readCertificates reads one or more certificates in PEM. An error quotes nothing of text, which may
 // hold a private key.
+//
+// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
 func readCertificates(text string) (certs []*x509.Certificate, _ error) {
 	if len(text) > maxBundle {
 		return nil, fmt.Errorf("it has more than %d KiB", maxBundle>>10)

@@ -67,6 +67,9 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 		if i.Err != nil {
 			return field.Errorf(source, "%s: %v", source, i.Err)
 		}
+		if err := checkPEM(&req); err != nil {
+			return err
+		}
 		if config.DiscoveryURL != "" {
 			err = s.tryDiscovery(ctx, c, i, stored.JWT, config)
 		} else {
@@ -199,4 +202,19 @@ func checkConfig(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) er
 			"'bound_claims'")
 	}
 	return nil
+}
+
+// checkPEM rejects damaged blocks in the request's keys and CA certificates.
+func checkPEM(req *wire.JWTAuthConfigRequest) error {
+	var pairCAs []string
+	for _, pair := range req.JWKSPairs {
+		pairCAs = append(pairCAs, pair.JWKSCAPEM)
+	}
+
+	return errs.First(
+		field.CheckPEM("jwt_validation_pubkeys", req.JWTValidationPubkeys...),
+		field.CheckPEM("oidc_discovery_ca_pem", req.OIDCDiscoveryCAPEM.Value),
+		field.CheckPEM("jwks_ca_pem", req.JWKSCAPEM.Value),
+		field.CheckPEM("jwks_pairs", pairCAs...),
+	)
 }

@@ -175,7 +175,7 @@ func TestTokenOfAnEarlierReleaseRenewsUntilAccessIsNarrowed(t *testing.T) {
 			m.role("r", c.role)
 			m.wantRenewal("another role's token", ofOtherRole, "")
 		}
-		m.wantRenewal(c, token, map[bool]string{true: "was narrowed"}[c.ends])
+		m.wantRenewal(c, token, map[bool]string{true: "was restricted"}[c.ends])
 	}
 }
 

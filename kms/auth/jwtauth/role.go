@@ -77,6 +77,9 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		}
 		c.Warn(warningsOf(&r, compiled)...)
 		a.Note("role_type", roleType(&r))
+		if role.JWT != nil {
+			field.WarnOfEmptied(c, timeLimits(role.JWT), timeLimits(&r))
+		}
 		role.JWT = &r
 		if config := c.View.ExternalConfig(m); config != nil {
 			warnOfIssuers(c, config.JWT, role)
@@ -260,4 +263,14 @@ func warningsOf(r *authstate.JWTRule, compiled *rule) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// timeLimits returns a rule's limits on times. Its bindings have their own warning.
+func timeLimits(r *authstate.JWTRule) field.Limits {
+	return field.Limits{
+		"max_age":           r.MaxAge != 0,
+		"clock_skew_leeway": r.ClockSkew != 0,
+		"expiration_leeway": r.ExpirationLeeway != 0,
+		"not_before_leeway": r.NotBeforeLeeway != 0,
+	}
 }

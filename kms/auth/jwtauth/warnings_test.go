@@ -52,7 +52,7 @@ func TestUpdateThatWidensOrCannotMatchIsWarnedOf(t *testing.T) {
 
 func TestRoleForEverybodyAtAPublicIssuerIsWarnedOf(t *testing.T) {
 	m := newMethod(t)
-	const open = "binds no repository"
+	const open = "isn't restricted to a repository"
 	m.role("early", jobRole(), binds(object{"ref": "main"}), object{"bound_subject": ""})
 	for _, issuer := range []string{"https://gitlab.com", "https://token.actions.githubusercontent.com"} {
 		config := object{"bound_issuer": issuer, "jwt_validation_pubkeys": m.issuer.PublicKey()}

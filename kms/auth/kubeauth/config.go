@@ -79,7 +79,7 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if _, err := cl.client(k.CA); err != nil {
 		return field.Errorf("kubernetes_ca_cert", "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
 	}
-	return nil
+	return errs.First(field.CheckPEM("pem_keys", k.Keys...), field.CheckPEM("kubernetes_ca_cert", k.CA))
 }
 
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.

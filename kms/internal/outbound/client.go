@@ -78,6 +78,8 @@ func New(p Policy, caPEM string) (*Client, error) {
 }
 
 // parseRoots returns nil for an empty text.
+//
+// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
 func parseRoots(text string) (*x509.CertPool, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, nil
