@@ -79,7 +79,7 @@ func TestOnlyVaultsGoClientGetsABodyForAWarningThatNeedsAction(t *testing.T) {
 	} {
 		w := from(s, loopback, "POST", "/v1/auth/cert/certs/web", fmt.Sprintf(`{"certificate":%q%s}`, ca, c.more),
 			wire.HeaderToken, rootToken, "User-Agent", c.agent, wire.HeaderRequest, c.vaultRequest)
-		if got := w.Body.String() + fmt.Sprint(w.Header()); w.Code != c.status || strings.Count(got, "admits every client certificate") != 1 {
+		if got := w.Body.String() + fmt.Sprint(w.Header()); w.Code != c.status || strings.Count(got, "accepts every client certificate") != 1 {
 			t.Errorf("%v: %d %s", c, w.Code, got)
 		}
 	}

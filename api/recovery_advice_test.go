@@ -56,7 +56,7 @@ func TestMovesAndUndeletesWarnOfWhatStaysBehind(t *testing.T) {
 		w := do(s, "POST", "/v1/"+path, rootToken, body)
 		said := fmt.Sprint(w.Header().Values(wire.HeaderWarning), w.Body)
 		var got []string
-		for _, m := range regexp.MustCompile(`the rate limit (\w+) stays`).FindAllStringSubmatch(said, -1) {
+		for _, m := range regexp.MustCompile(`the rate limit (\w+) still applies`).FindAllStringSubmatch(said, -1) {
 			got = append(got, m[1])
 		}
 		if w.Code != status || !slices.Equal(got, want) {

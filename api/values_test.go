@@ -53,7 +53,7 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 		{"DELETE sys/policy/p?force=true", "", 204, "[force]"},
 		{"POST sys/rotate", `{"interval":"24h"}`, 204, "@ignored-the-body"},
 		{"POST sys/rotate", "null\n", 204, ""},
-		{"PUT sys/leases/revoke-prefix/auth/approle", `{"prefix":"auth/approle"}`, 200, `"warnings":["no service token`}, // as hvac sends it
+		{"PUT sys/leases/revoke-prefix/auth/approle", `{"prefix":"auth/approle"}`, 200, `"warnings":["this path had no service token`}, // as hvac sends it
 		{"POST transit/encrypt/k", `{"key_version":1,"batch_input":[{"plaintext":"","key_version":0}]}`, 200, "@key-version-of-0"},
 		{"POST transit/encrypt/k", `{"batch_input":[{"plaintext":"","key_version":0}]}`, 200, ""},
 

@@ -71,7 +71,7 @@ type Config struct {
 	// HTTP/2 connection, and so do all calls if Retry.Attempts is 1.
 	IdleConnections int
 	// Warn is called for each warning in a response, for example when a key to be created already
-	// exists. If it is nil, warnings are dropped.
+	// exists. New also calls it for a damaged certificate in the TLS settings. If it is nil, warnings are dropped.
 	Warn func(warning string)
 	// WarnCoded, if it is set, is called instead of Warn. It also gets the warning's subcode, which is
 	// empty for most warnings, and for all warnings of a server before 0.6.0.
@@ -240,6 +240,7 @@ func loadTLS(cfg Config) (*tls.Config, error) {
 			return nil, fmt.Errorf("%w: the CA certificate is not valid PEM", ErrBadTLS)
 		}
 	}
+	warnOfCertificates(cfg)
 	if cfg.ClientCert == "" && cfg.ClientKey == "" {
 		return out, nil
 	}

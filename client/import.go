@@ -28,7 +28,7 @@ var ErrWrappingKey = errors.New("the wrapping key is not a 4096-bit RSA public k
 // anyone with permission to import could import it again and use it.
 func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 	block, rest := pem.Decode(savedtext.PEM([]byte(wrappingKey)))
-	if block == nil || block.Type != "PUBLIC KEY" || len(rest) != 0 {
+	if block == nil || block.Type != "PUBLIC KEY" || len(rest) != 0 || savedtext.CheckPEM([]byte(wrappingKey)) != nil {
 		return wire.KeyImport{}, ErrWrappingKey
 	}
 	parsed, err := x509.ParsePKIXPublicKey(block.Bytes)

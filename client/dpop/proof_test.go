@@ -87,6 +87,13 @@ func TestParseRefuses(t *testing.T) {
 	proof := func(header, claims object) []string {
 		return []string{signed(header, with(object{"jti": "1", "htm": "GET", "htu": url, "iat": 1.5, "ath": TokenHash("token")}, claims))}
 	}
+	exported := object{"key_ops": []string{}, "ext": true} // as WebCrypto exports the key
+	if err := json.Unmarshal(must(json.Marshal(gojose.JSONWebKey{Key: key.Public()})), &exported); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Parse(Request{proof(object{"jwk": exported}, nil), "GET", url, "token"}); err != nil {
+		t.Errorf("empty key_ops: %v", err)
+	}
 	good := proof(object{"typ": "application/DPoP+JWT", "kid": "ignored"}, object{"exp": 1, "other": "ignored"})
 	if _, err := Parse(Request{good, "GET", url, "token"}); err != nil {
 		t.Fatal(err)

@@ -173,6 +173,9 @@ func newSettings(issuer string, options []Option) (settings, error) {
 		return s, errors.New("give DPoP or BehindGateway, not both: either the service checks proofs, or the gateway")
 	case s.publicURL == "" && s.nonceKey != nil:
 		return s, errors.New("a NonceKey needs DPoP")
+	case s.jwksURL == "" && strings.Contains(issuer, "?"):
+		return s, errors.New("the issuer must not have a query: pass the tokens' iss as the issuer, " +
+			"and the discovery document's jwks_uri as JWKSURL")
 	case s.jwksURL == "":
 		return s, checkURL("without a JWKSURL, the issuer", issuer)
 	}

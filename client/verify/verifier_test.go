@@ -137,6 +137,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		{issuerURL, options{aud, verify.Leeway(30)}, "@whole-seconds"},
 		{issuerURL, options{aud, verify.Leeway(61 * time.Second)}, "0 to 60"},
 		{issuerURL, options{aud, verify.MaxAge(0)}, "@positive"},
+		{issuerURL + "/.well-known/openid-configuration?appid=42", options{aud}, "must not have a query"},
 		{issuerURL, options{aud, verify.HTTPClient(nil)}, "nil"},
 		{issuerURL, options{aud, verify.Logger(nil)}, "nil"},
 		{issuerURL, options{aud, verify.DPoP("api.example")}, "@must-be-a-url"},

@@ -66,15 +66,18 @@ func readPublicKeys(path string) (keys []publicKey, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	blocks, err := savedtext.PEMBlocks(text)
+	if err != nil {
+		return nil, err
+	}
+	for _, block := range blocks {
 		key, err := parsePublicKey(block)
 		if err != nil {
 			return nil, err
 		}
 		keys = append(keys, key)
 	}
-	// The decoder skips a damaged block.
-	if len(bytes.TrimSpace(text)) > 0 && len(keys) != max(1, bytes.Count(text, []byte("-----BEGIN "))) {
+	if len(bytes.TrimSpace(text)) > 0 && len(keys) == 0 {
 		return nil, errors.New("the file is damaged, or is not PEM")
 	}
 	return keys, nil

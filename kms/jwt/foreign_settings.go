@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/claimvalue"
@@ -59,6 +60,9 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 		return nil, errs.Invalid("leeway", "must be whole seconds, from 0 to %d", jose.MaxLeeway)
 	case len(req.Claims) > maxForeignValues:
 		return nil, errs.Invalid("claims", "is limited to %d rules", maxForeignValues)
+	}
+	if err := savedtext.CheckPEM([]byte(r.JWKSCA)); err != nil {
+		return nil, errs.Invalid("jwks_ca_pem", "can't be read: %v", err)
 	}
 	var err error
 	r.Prefix, err = subjectPrefix(req.Subject.Value)

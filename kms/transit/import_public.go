@@ -113,6 +113,9 @@ func pemBlocks(field, text string, most int, labels ...string) (blocks [][]byte,
 	case len(blocks) > most:
 		return nil, errs.Errorf(errs.BadRequest, "'%s' has %d PEM blocks, and the limit is %d", field, len(blocks), most)
 	}
+	if err := savedtext.CheckPEM(all); err != nil {
+		return nil, errs.Invalid(field, "can't be read: %v", err)
+	}
 	return blocks, nil
 }
 

@@ -25,7 +25,7 @@ func TestApplications(t *testing.T) {
 	// Writing an application normally returns no body. This request names a policy that does not
 	// exist, so the response carries a warning. Vault gives a similar warning when it creates a
 	// token.
-	if r := apitest.WantStatus(t, n.Do("PUT", fixture.ApplicationsPath+"early", root, object{"policies": "b"}), 200); !strings.Contains(fmt.Sprint(r.At("warnings")), `no policy of the name "b"`) {
+	if r := apitest.WantStatus(t, n.Do("PUT", fixture.ApplicationsPath+"early", root, object{"policies": "b"}), 200); !strings.Contains(fmt.Sprint(r.At("warnings")), `no policy named "b"`) {
 		t.Errorf("%s", r)
 	}
 	apitest.WantStatus(t, n.Do("DELETE", fixture.ApplicationsPath+"early", root, nil), 204)

@@ -371,7 +371,7 @@ func TestLowAuditDiskSpaceRefusesLogins(t *testing.T) {
 	n := apitest.New(t, apitest.AuditDir(filepath.Join(mount, "audit")))
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	m := fixture.NewMachine(t, n, "web", object{"secret_id_num_uses": 1})
-	apitest.WantText(t, apitest.WantError(t, m.Login(n), 503, "audit_unavailable"), "only requests with a token")
+	apitest.WantText(t, apitest.WantError(t, m.Login(n), 503, "audit_unavailable"), "logins are disabled")
 	// Invalid credentials get the same response.
 	apitest.WantError(t, n.Do("PUT", "auth/approle/login", "", object{"role_id": "x"}), 503, "audit_unavailable")
 	apitest.WantData(t, "the secret id", n.Post(fixture.RolesPath+"web/secret-id/lookup", n.Root(), object{"secret_id": m.SecretID}), map[string]string{"secret_id_num_uses": "1"})

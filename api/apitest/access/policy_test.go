@@ -150,7 +150,7 @@ func TestPolicyWarnsOfUnroutedPaths(t *testing.T) {
 		fmt.Fprintf(&many, "path \"sys/none/%d\" {}\n", i)
 	}
 	r := n.Do("PUT", "sys/policies/acl/many", n.Root(), object{"policy": many.String()})
-	if got := warned(r); len(got) != 9 || got[8] != "4 more rules do nothing" {
+	if got := warned(r); len(got) != 9 || got[8] != "4 more rules have no effect" {
 		t.Errorf("%q", got)
 	}
 	r = n.Do("PUT", "sys/policies/acl/secret", n.Root(), object{"policy": `path "transit/` + n.Root() + `" {}`})

@@ -171,7 +171,7 @@ func TestDocumentedProxies(t *testing.T) {
 					apitest.WantStatus(t, client.do("GET", "transit/keys/"+program, n.Root(), forged...), 429)
 					apitest.WantStatus(t, other.do("GET", "transit/keys/"+program, n.Root()), 404)
 
-					apitest.WantText(t, apitest.WantStatus(t, local.do("GET", "sys/generate-root/attempt", ""), 403), "never counts as the node's own")
+					apitest.WantText(t, apitest.WantStatus(t, local.do("GET", "sys/generate-root/attempt", ""), 403), "doesn't count as local")
 				})
 			}
 			if log := n.Log(); strings.Contains(log, "PROXY") || strings.Contains(log, "check the configuration") {

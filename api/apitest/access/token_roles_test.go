@@ -115,7 +115,7 @@ func TestRolesThatAreRefused(t *testing.T) {
 		t.Errorf("a role before its policy: %v", r.Header)
 	}
 	for what, body := range map[string]object{
-		"without allowed policies": {"disallowed_policies": "a"}, "longest lifetime": {"token_period": "1000h"},
+		"without allowed policies": {"disallowed_policies": "a"}, "maximum TTL": {"token_period": "1000h"},
 	} {
 		if r := apitest.WantStatus(t, n.Post("auth/token/roles/odd", n.Root(), body), 200); !strings.Contains(strings.Join(apitest.Strings(r, "warnings"), " "), what) {
 			t.Errorf("%v: %s", body, r)

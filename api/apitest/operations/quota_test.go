@@ -355,7 +355,7 @@ func TestTwoRateLimitsOnOnePath(t *testing.T) {
 		if strings.Contains(last.Errors(), "the rate limit hourly") {
 			break
 		}
-		apitest.WantText(t, last, "with this token: the rate limit burst has room again in 1 s")
+		apitest.WantText(t, last, "with this token: the rate limit burst allows another request in 1 s")
 		time.Sleep(100 * time.Millisecond)
 	}
 	// The hourly limit of 12 makes room for one more request every five minutes, so expect exactly

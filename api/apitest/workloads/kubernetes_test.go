@@ -94,7 +94,7 @@ func TestRenewalEndsWithTheServiceAccount(t *testing.T) {
 
 	// An API server that is out of reach revokes nothing.
 	r.configure("k8s", object{"kubernetes_host": "https://" + daemon.AddressForTest(t)})
-	want(t, r.renew(tokens[0]), 503, "gave no verdict")
+	want(t, r.renew(tokens[0]), 503, "couldn't check its service account JWT;")
 	r.wantRefusal(t, "k8s", jwts[0], "permission denied", "token_review", "connection refused")
 	r.configure("k8s", nil)
 	r.Restart()
@@ -177,7 +177,7 @@ func TestKubernetesLogin(t *testing.T) {
 
 	t.Run("the caller as reviewer", func(t *testing.T) {
 		r.enable("caller", object{"token_reviewer_jwt": nil}, nil)
-		r.wantRefusal(t, "caller", jwt, "permission denied", "token_review", "needs the API server's audience")
+		r.wantRefusal(t, "caller", jwt, "permission denied", "token_review", "needs both the API server's audience")
 		both := r.cluster.Token(t, "shop", "web", "signet", r.cluster.URL)
 		r.wantRefusal(t, "caller", both, "permission denied", "token_review", "bind the ClusterRole system:auth-delegator")
 		r.cluster.Bind(t, "shop", "web", "system:auth-delegator")

@@ -118,7 +118,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	p.fill("Metadata", "for = a=b\nx.y = "+awkward)
 	files = append(files, p.Eval(`document.querySelector(".as-file pre").textContent`), `policy "missing" { policy = "path \"a\" { capabilities = [\"read\"] }" }`)
 	p.Click("Create")
-	p.Await("saved, with a warning", `no policy of the name "missing"`)
+	p.Await("saved, with a warning", `no policy named "missing"`)
 	p.check("form-warning")
 	p.Click("Done")
 	apply(t, n, "--yes", files[len(files)-1])

@@ -70,6 +70,7 @@ type Call struct {
 	Client  context.Context // canceled when the client disconnects; may be nil
 	Streams bool            // true for a streaming request, which may run for up to maxStream
 	Once    *dedup.Once     // hashes of the idempotency key and request; nil if no such key was sent
+	Emptied []string        // the settings for which the body has an empty string
 
 	// The state that the request reads.
 	View          *replica.View

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -140,10 +141,12 @@ func (c *JWTConfig) For(iss string) *JWTConfig {
 // must name its own URL as the issuer unless one is bound, so the name is known without a fetch.
 // With PairIssuers, call it on the result of For.
 func (c *JWTConfig) IssuerName() string {
-	return cmp.Or(strings.TrimSuffix(c.Issuer, "/"), c.DiscoveryBase())
+	discovered, _ := jose.DiscoveryURLs(c.DiscoveryURL)
+	return cmp.Or(strings.TrimSuffix(c.Issuer, "/"), discovered)
 }
 
-// DiscoveryBase returns DiscoveryURL without the optional well-known path and final slash.
+// DiscoveryBase returns DiscoveryURL without the optional well-known path and final slash. A URL with a query
+// stays whole, because the query can select other keys.
 func (c *JWTConfig) DiscoveryBase() string {
 	return strings.TrimSuffix(strings.TrimSuffix(c.DiscoveryURL, "/.well-known/openid-configuration"), "/")
 }

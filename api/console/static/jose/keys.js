@@ -94,6 +94,8 @@ function readPEM(pasted) {
   if (/ENCRYPTED( PRIVATE KEY|\s+DEK-Info)/.test(text)) refuse("This private key is encrypted. Decrypt it with: openssl pkey -in FILE");
   if (/BEGIN OPENSSH|^\s*(ssh|ecdsa)-/.test(text)) refuse("This is an SSH key. Convert it to PEM first.");
   const blocks = [...text.matchAll(/BEGIN ([A-Z\d ]{1,40})-+([^-]*)/g)].filter(([, label]) => label !== "EC PARAMETERS").map((block) => block[2]);
+  const count = (pattern) => text.match(pattern)?.length ?? 0;
+  if (blocks.length && count(/-END [A-Z]/g) > count(/BEGIN [A-Z\d ]{1,40}-/g)) refuse("A PEM block is damaged. Copy it again, with its BEGIN and END lines.");
   if (blocks.length > maxKeys) refuse(`There are more than ${maxKeys} keys.`);
   return Promise.all((blocks.length ? blocks : [text]).map((block) => readDER(fromBase64(block))));
 }

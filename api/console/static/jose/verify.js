@@ -77,7 +77,7 @@ async function withSecret(check, secret) {
 function restriction({ alg, use, key_ops: ops }, wanted) {
   if (alg !== undefined && alg !== wanted) return `is for alg ${quote(alg)}, not ${wanted}`;
   if (use !== undefined && use !== "sig") return `has use ${quote(use)}, not "sig"`;
-  if (ops !== undefined && !(Array.isArray(ops) && ops.includes("verify"))) return 'has key_ops without "verify"';
+  if (ops !== undefined && !(Array.isArray(ops) && (ops.length === 0 || ops.includes("verify")))) return 'has key_ops without "verify"';
 }
 
 async function withKeys(check, keys) {

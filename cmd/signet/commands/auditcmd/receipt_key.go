@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"crypto/x509"
 	"encoding/base64"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"regexp"
@@ -75,7 +74,7 @@ func (s keySet) addFile(content []byte) error {
 	case armoredPGPKey.Match(text):
 		return s.addArmored(text)
 	case bytes.Contains(text, []byte("-----BEGIN ")):
-		return s.addPEM(savedtext.PEM(text))
+		return s.addPEM(text)
 	}
 	return s.addBase64(text)
 }
@@ -111,12 +110,25 @@ func (s keySet) addBase64(text []byte) error {
 }
 
 func (s keySet) addPEM(text []byte) error {
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	blocks, err := savedtext.PEMBlocks(text)
+	if err != nil {
+		return err
+	}
+
+	var previous *x509.Certificate
+	for _, block := range blocks {
+		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
+			if previous != nil && !certificate.IsCA && !bytes.Equal(previous.RawIssuer, certificate.RawSubject) {
+				return errors.New("it contains the certificates of several signers; put each in its own file")
+			}
+			isIssuer := previous != nil
+			previous = certificate
+			if isIssuer {
+				continue // the rest of a chain has the keys of its CAs
+			}
+		}
 		if err := s.addDER(block.Bytes); err != nil {
 			return err
-		}
-		if block.Type == "CERTIFICATE" {
-			break // the rest of a chain has the keys of its CAs
 		}
 	}
 	return nil

@@ -52,6 +52,9 @@ aren't checked. Requires update on auth/MOUNT/explain, and read on the role.`,
 		env := client.LoginFromEnvironment()
 		switch chain := certificatesIn(raw); {
 		case chain != "" && cmp.Or(typ, "cert") == "cert":
+			if err := savedtext.CheckPEM(raw); err != nil {
+				return cli.UsageError(cli.InputName(name)+": "+err.Error(), "")
+			}
 			req.Certificate, typ = wire.StringOf(chain), "cert"
 		case typ == "cert":
 			return cli.UsageError(cli.InputName(name)+" holds no certificate", "")

@@ -116,6 +116,10 @@ func fromPEM(text []byte) (key []byte, err error) {
 	}
 	switch {
 	case key != nil:
+		if err := savedtext.CheckPEM(text); err != nil { // the damaged block may be the intended key
+			clear(key)
+			return nil, cli.UsageError(err.Error(), "")
+		}
 		return key, nil
 	case public == "public key":
 		return nil, cli.UsageError("the file holds a public key and no private key", "the private key is in another file, which often ends in .key; to only verify or encrypt, use signet key import --public")

@@ -172,6 +172,9 @@ func certificatesIn(content []byte) (all []*x509.Certificate, _ error) {
 	if len(all) != bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----")) { // pem.Decode skips what it cannot read
 		return nil, cli.UsageError("a certificate in the file is damaged: a line is missing or has changed", "")
 	}
+	if err := savedtext.CheckPEM(text); err != nil && len(all) != 0 {
+		return nil, cli.UsageError(err.Error(), "")
+	}
 	return all, nil
 }
 

@@ -172,6 +172,7 @@ func (c *Config) read() error {
 	c.warnOfValues(text)
 	err = c.collectErrors(syntax, c.complete())
 	c.warn(c.withoutEffect())
+	c.warnOfCertificates()
 	if syntax != nil && c.variables.holds("") { // the other checks took the fields without a value for absent
 		c.warnings = nil
 		return c.collectErrors(syntax, nil)
