@@ -83,7 +83,7 @@ func readJWK(raw []byte) (*members, error) {
 	case err != nil:
 		return nil, err
 	case !known:
-		return nil, badJWK("it is not one JSON object in UTF-8 with distinct names")
+		return nil, badJWK("it must be one JSON object in UTF-8, without duplicate fields")
 	case m.KTY == "":
 		return nil, badJWK("it has no kty")
 	}
@@ -139,7 +139,8 @@ func numberMember(field string, value jsontext.Value) ([]byte, error) {
 	return nil, badJWK(field + " is not base64url without padding")
 }
 
-// opsMember parses key_ops, an array of distinct strings (RFC 7517, section 4.3).
+// opsMember parses key_ops, an array of distinct strings (RFC 7517, section 4.3). An empty array counts as absent,
+// because WebCrypto exports one for the public half of a key that was generated only to sign or derive.
 func opsMember(value jsontext.Value) ([]string, error) {
 	wrong := badJWK("key_ops is not an array of distinct strings")
 	var ops []string
@@ -151,7 +152,7 @@ func opsMember(value jsontext.Value) ([]string, error) {
 		ops = append(ops, string(op))
 		return true
 	})
-	if !known || len(ops) == 0 {
+	if !known {
 		return nil, wrong
 	}
 	return ops, nil

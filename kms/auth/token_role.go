@@ -61,6 +61,9 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		if req.AllowedPolicies != nil {
 			c.WarnMinor(missingPolicies(c, role.Allowed)...)
 		}
+		if old != nil {
+			field.WarnOfEmptied(c, tokenRoleLimits(old), tokenRoleLimits(&role))
+		}
 		warnOfTokenType(c, role.TokenType)
 		noteTokenRole(a, old, &role)
 		return &authstate.PutTokenRole{Role: role, Basis: stored.BasedOn(old)}, nil
@@ -75,7 +78,7 @@ func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
 	}
 	switch {
 	case len(req.AllowedEntityAliases) != 0:
-		return unsupported("allowed_entity_aliases", ": there are no entities")
+		return unsupported("allowed_entity_aliases", ": Signet has no entities")
 	case req.TokenMaxTTL.Value != 0:
 		return unsupported("token_max_ttl", " for token roles; use token_explicit_max_ttl")
 	case len(req.TokenPolicies) != 0:
@@ -119,7 +122,8 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 	}
 	if r.PathSuffix.Set {
 		if r.PathSuffix.Value != "" && (!validSuffix(r.PathSuffix.Value) || gate.LooksSecret(r.PathSuffix.Value)) {
-			return errs.InField("path_suffix", fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest))
+			return errs.InField("path_suffix", fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, "+
+				"0-9, '.', '_' and '-', starting with a letter or a digit", errs.BadRequest))
 		}
 		role.PathSuffix = r.PathSuffix.Value
 	}
@@ -164,10 +168,11 @@ func roleWarnings(r *authstate.TokenRole, m *mounts.Mount) (out []string) {
 		out = append(out, `without allowed policies the role's tokens are limited to their creator's policies; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
 	}
 	if r.TokenType == authstate.DefaultBatch && r.Uses != 0 {
-		out = append(out, "batch tokens cannot count uses, so with token_num_uses this role serves only requests for type=service")
+		out = append(out, "batch tokens don't support token_num_uses, so this role accepts only requests for type=service")
 	}
 	if clock.Seconds(r.Period) > longest || clock.Seconds(r.TTL) > longest {
-		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest))
+		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the auth method's maximum TTL of %s; "+
+			"tokens are capped at that", longest))
 	}
 	return out
 }
@@ -178,10 +183,11 @@ func overriddenSettings(r *authstate.TokenRole, m *mounts.Mount) []string {
 	capped := authstate.TokenSettings{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: r.ExplicitMax}
 	out := lifetimeWarnings(&capped, m)
 	if i := slices.IndexFunc(r.Allowed, func(name string) bool { return disallows(r, name) }); i >= 0 {
-		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, or that name no policies, are refused", r.Allowed[i]))
+		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, "+
+			"or that name no policies, are rejected", r.Allowed[i]))
 	}
 	if r.Period != 0 && r.NotRenewable {
-		out = append(out, "the role's tokens cannot be renewed, so they end after one token_period")
+		out = append(out, "the role's tokens cannot be renewed, so they expire after one token_period")
 	}
 	return out
 }
@@ -254,4 +260,21 @@ func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string
 		return &authstate.DeleteTokenRole{Name: name}, nil
 	})
 	return err
+}
+
+// tokenRoleLimits returns the limits of a token role.
+func tokenRoleLimits(r *authstate.TokenRole) field.Limits {
+	return field.Limits{
+		"token_ttl":                r.TTL != 0,
+		"token_explicit_max_ttl":   r.ExplicitMax != 0,
+		"token_period":             r.Period != 0,
+		"token_num_uses":           r.Uses != 0,
+		"token_no_default_policy":  r.NoDefault,
+		"token_bound_cidrs":        len(r.BoundCIDRs) != 0,
+		"renewable":                r.NotRenewable,
+		"allowed_policies":         len(r.Allowed) != 0,
+		"allowed_policies_glob":    len(r.AllowedGlobs) != 0,
+		"disallowed_policies":      len(r.Disallowed) != 0,
+		"disallowed_policies_glob": len(r.DisallowedGlobs) != 0,
+	}
 }

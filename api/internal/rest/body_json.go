@@ -110,7 +110,7 @@ func badBody(err error, body []byte) error {
 	if errors.As(err, &semantic) {
 		where := string(semantic.JSONPointer)
 		if errors.Is(err, json.ErrUnknownName) {
-			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this path refuses fields that it does not know")
+			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this endpoint rejects unknown fields")
 		}
 		why := "wrong type" + wantedType(semantic.GoType)
 		for _, want := range wireErrors {

@@ -23,6 +23,8 @@ const (
 
 // readCertificates reads one or more certificates in PEM. An error quotes nothing of text, which may
 // hold a private key.
+//
+// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
 func readCertificates(text string) (certs []*x509.Certificate, _ error) {
 	if len(text) > maxBundle {
 		return nil, fmt.Errorf("it has more than %d KiB", maxBundle>>10)
@@ -36,7 +38,7 @@ func readCertificates(text string) (certs []*x509.Certificate, _ error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 || len(certs) != bytes.Count(repaired, []byte("-----BEGIN")) {
-		return nil, errors.New("want the text of whole certificates in PEM, not the name of a file")
+		return nil, errors.New("expected the text of complete certificates in PEM, not the name of a file")
 	}
 	return certs, nil
 }
@@ -55,7 +57,8 @@ func readAnchors(text string) (anchors, error) {
 	case err != nil:
 		return anchors{}, err
 	case slices.ContainsFunc(certs[1:], func(c *x509.Certificate) bool { return !c.IsCA }):
-		return anchors{}, errors.New("a role has CA certificates, or one client's certificate that comes first; give each client a role of its own")
+		return anchors{}, errors.New("a role can trust either CA certificates or a single client certificate, which " +
+			"must come first; give each client a role of its own")
 	case !certs[0].IsCA:
 		return anchors{pinned: certs[0], issuers: certs[1:]}, nil
 	}

@@ -63,7 +63,8 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 
 func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if k.Host == "" {
-		return field.Errorf("kubernetes_host", "no host provided: kubernetes_host is the URL of the API server, which in its own Pods is https://kubernetes.default.svc")
+		return field.Errorf("kubernetes_host", "no host provided: set kubernetes_host to the URL of the API server, "+
+			"such as https://kubernetes.default.svc from inside the cluster")
 	}
 	if err := s.policy.CheckURL(k.Host); err != nil {
 		return field.Errorf("kubernetes_host", "kubernetes_host: %v", err)
@@ -81,7 +82,7 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if _, err := cl.client(k.CA); err != nil {
 		return field.Errorf("kubernetes_ca_cert", "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
 	}
-	return nil
+	return errs.First(field.CheckPEM("pem_keys", k.Keys...), field.CheckPEM("kubernetes_ca_cert", k.CA))
 }
 
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.

@@ -78,6 +78,8 @@ func New(p Policy, caPEM string) (*Client, error) {
 }
 
 // parseRoots returns nil for an empty text.
+//
+// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
 func parseRoots(text string) (*x509.CertPool, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, nil
@@ -93,7 +95,7 @@ func parseRoots(text string) (*x509.CertPool, error) {
 		roots.AddCert(cert)
 	}
 	if n == 0 || n != strings.Count(text, "-----BEGIN") {
-		return nil, errors.New("want the text of CA certificates in PEM, each of them whole")
+		return nil, errors.New("expected the text of complete CA certificates in PEM")
 	}
 	return roots, nil
 }
