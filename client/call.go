@@ -255,10 +255,11 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 		return nil, true, requestError(ctx, err)
 	}
 	if len(content) > maxResponseBytes {
-		return nil, true, fmt.Errorf("%w: longer than %d MiB", ErrBadAnswer, maxResponseBytes>>20)
+		return nil, true, fmt.Errorf("%w: the response is longer than %d MiB", ErrBadAnswer, maxResponseBytes>>20)
 	}
 	if resp.StatusCode >= 300 && resp.StatusCode < 400 {
-		return nil, true, fmt.Errorf("%w: a redirect (status %d), which is never followed", ErrBadAnswer, resp.StatusCode)
+		return nil, true, fmt.Errorf("%w: the server sent a redirect (status %d), "+
+			"and this client doesn't follow redirects", ErrBadAnswer, resp.StatusCode)
 	}
 	got = &response{
 		status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content,

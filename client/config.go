@@ -229,7 +229,7 @@ func loadTLS(cfg Config) (*tls.Config, error) {
 		}
 		out.RootCAs = x509.NewCertPool()
 		if !out.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%w: %s holds no PEM certificate", ErrBadTLS, cfg.CACert)
+			return nil, fmt.Errorf("%w: %s contains no PEM certificate", ErrBadTLS, cfg.CACert)
 		}
 	}
 	if len(cfg.CACertPEM) > 0 {

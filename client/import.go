@@ -51,13 +51,13 @@ func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 		return wire.KeyImport{}, fmt.Errorf("wrap the key: %w", err)
 	}
 	if len(key) < subtle.MinWrapSize {
-		return wire.KeyImport{}, fmt.Errorf("wrap the key: it has %d bytes, and 16 to 8192 can be wrapped; "+
+		return wire.KeyImport{}, fmt.Errorf("can't wrap the key: it has %d bytes, but must have 16 to 8192; "+
 			"if it is an HMAC secret, pad it with zero bytes to 64 bytes (in the CLI, use --pad-secret), "+
 			"which doesn't change its HMACs, and rotate it soon, because a short secret is easier to guess", len(key))
 	}
 	wrapped, err := cipher.Wrap(key)
 	if err != nil {
-		return wire.KeyImport{}, fmt.Errorf("wrap the key: it has %d bytes, and 16 to 8192 can be wrapped", len(key))
+		return wire.KeyImport{}, fmt.Errorf("can't wrap the key: it has %d bytes, but must have 16 to 8192", len(key))
 	}
 	return wire.KeyImport{Ciphertext: wire.BytesOf(append(out, wrapped...)), HashFunction: wire.StringOf("SHA256")}, nil
 }

@@ -39,7 +39,7 @@ func (j JWT) ReplaceGrant(ctx context.Context, issuer string, req wire.GrantRequ
 // out all users of the client, or leave the consent.
 func (j JWT) RevokeGrant(ctx context.Context, issuer, subject, clientID string) (wire.JWTRevokeData, error) {
 	if subject == "" || clientID == "" {
-		return wire.JWTRevokeData{}, errors.New("revoke a grant: the subject or the client is empty")
+		return wire.JWTRevokeData{}, errors.New("can't revoke the grant: both a subject and a client ID are required")
 	}
 	return j.Revoke(ctx, issuer, wire.JWTRevokeRequest{JWTRevocation: wire.JWTRevocation{Subject: subject, ClientID: clientID}})
 }
@@ -58,7 +58,8 @@ func (j JWT) EndSession(ctx context.Context, issuer, subject, sid string) (wire.
 
 func (j JWT) endLogins(ctx context.Context, issuer string, which wire.JWTRevocation) (wire.JWTRevokeData, error) {
 	if which.Subject == "" || which.SID+which.Family == "" {
-		return wire.JWTRevokeData{}, errors.New("end a login: the subject, or the family or sid, is empty")
+		return wire.JWTRevokeData{}, errors.New("can't revoke the login: a subject and either a family or a " +
+			"sid are required")
 	}
 	return j.Revoke(ctx, issuer, wire.JWTRevokeRequest{JWTRevocation: which})
 }

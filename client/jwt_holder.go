@@ -38,7 +38,7 @@ type UserInfo struct {
 func (e TokenEndpoint) UserInfo(ctx context.Context, accessToken Secret) (out UserInfo, err error) {
 	token := strings.TrimSpace(accessToken.Reveal())
 	if token == "" || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return out, errors.New("ask UserInfo: the access token is empty, or has white space or a character that is not ASCII")
+		return out, errors.New("can't call UserInfo: the access token must be nonempty ASCII text without white space")
 	}
 	cl := call{method: http.MethodGet, oauth: true, noToken: true, holder: &holder{e.binding, "userinfo", wire.SecretOf(token)}}
 	if cl.path, err = join("issuers", e.issuer, "userinfo"); err != nil {
@@ -95,7 +95,7 @@ func (h *holder) present(r *http.Request) error {
 	return nil
 }
 
-var errNoProof = errors.New("no DPoP proof could be made")
+var errNoProof = errors.New("can't create a DPoP proof")
 
 func (h *holder) noteNonce(response http.Header) {
 	if nonce := response.Get(dpop.NonceHeader); h != nil && h.binding != nil && nonce != "" {

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrNoDetails is returned when a server of an earlier release lists names where details were asked for.
-var ErrNoDetails = errors.New("the server's release cannot list details; upgrade it, or list the names and read each")
+var ErrNoDetails = errors.New("the server is too old to list details; upgrade it, or list the names and read each one")
 
 // The methods in this file send one request for each page of up to 1,000 names, and return all pages
 // as one. KeyInfo lacks the objects that the caller may list but not read. Inside [Wrap], only the
@@ -59,7 +59,8 @@ func listDetails[T any](ctx context.Context, c *Client, path string) (wire.Detai
 		case page.KeyInfo == nil:
 			return wire.DetailedList[T]{}, ErrNoDetails
 		case page.Next != "" && page.Next <= cl.query.Get("after"):
-			return wire.DetailedList[T]{}, cl.badResponse("the pages of the list do not advance")
+			return wire.DetailedList[T]{}, cl.badResponse("the next page of the list doesn't start after " +
+				"the previous page")
 		}
 		all.Keys = append(all.Keys, page.Keys...)
 		maps.Copy(all.KeyInfo, page.KeyInfo)

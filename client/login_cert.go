@@ -28,7 +28,7 @@ func (c *Client) CertAuth(mount string) (a CertAuth) {
 // [ErrBadTLS].
 func (a CertAuth) Login(ctx context.Context, role string) (*wire.Auth, error) {
 	if a.c.certLogins == nil {
-		return nil, fmt.Errorf("%w: the method cert needs a client certificate and its key", ErrBadTLS)
+		return nil, fmt.Errorf("%w: the cert auth method needs a client certificate and its key", ErrBadTLS)
 	}
 	a.c.http.CloseIdleConnections() // a renewal needs the login's certificate, and these may have an older one
 	return a.login(ctx, call{body: wire.CertLoginRequest{Name: optional(role)}, certLogin: true}, "login")

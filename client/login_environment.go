@@ -49,11 +49,13 @@ func (c *Client) Login(ctx context.Context, l LoginSettings) (*wire.Auth, error)
 		}
 		return c.authAt(cmp.Or(l.Mount, l.Method, "jwt")).loginWithJWT(ctx, l.Role, jwt)
 	case l.Method == "oidc":
-		return nil, fmt.Errorf("%w: the method oidc needs a person, who runs: signet login --method oidc", ErrNoToken)
+		return nil, fmt.Errorf("%w: the oidc auth method needs an interactive login; run: signet login --method oidc",
+			ErrNoToken)
 	case l.Method == "":
 		return nil, fmt.Errorf("%w: a role alone is not enough: set SIGNET_JWT_FILE or SIGNET_JWT, or SIGNET_AUTH_METHOD to kubernetes or cert", ErrNoToken)
 	}
-	return nil, fmt.Errorf("%w: SIGNET_AUTH_METHOD is jwt, kubernetes or cert; a mount's path goes into SIGNET_AUTH_MOUNT", ErrNoToken)
+	return nil, fmt.Errorf("%w: SIGNET_AUTH_METHOD must be jwt, kubernetes, or cert; to choose a mount path, "+
+		"set SIGNET_AUTH_MOUNT", ErrNoToken)
 }
 
 func (l LoginSettings) readJWT(ctx context.Context) (Secret, error) {
@@ -62,7 +64,8 @@ func (l LoginSettings) readJWT(ctx context.Context) (Secret, error) {
 		return Secret{}, fmt.Errorf("%w: both SIGNET_JWT and SIGNET_JWT_FILE are set: unset one", ErrNoJWT)
 	case !l.JWT.IsZero():
 		if info, err := os.Stat(l.JWT.Reveal()); err == nil && !info.IsDir() {
-			return Secret{}, fmt.Errorf("%w: SIGNET_JWT holds the path of a file: put that into SIGNET_JWT_FILE", ErrNoJWT)
+			return Secret{}, fmt.Errorf("%w: SIGNET_JWT contains the path of a file; set SIGNET_JWT_FILE instead",
+				ErrNoJWT)
 		}
 		return ExtractJWT([]byte(l.JWT.Reveal()), "SIGNET_JWT")
 	case l.JWTFile != "" || l.Method == "kubernetes":

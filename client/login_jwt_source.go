@@ -30,7 +30,7 @@ type JWTSource func(context.Context) (Secret, error)
 func JWTFile(path string) JWTSource {
 	return func(context.Context) (Secret, error) {
 		if _, err := ExtractJWT([]byte(path), ""); err == nil && len(path) > 64 { // the error of Open would quote it
-			return Secret{}, fmt.Errorf("%w: the path of a file is wanted, but the value is a JWT", ErrNoJWT)
+			return Secret{}, fmt.Errorf("%w: expected the path of a file, but the value is a JWT", ErrNoJWT)
 		}
 		f, err := os.Open(savedtext.ExpandHome(path))
 		if err != nil {
@@ -63,13 +63,13 @@ func ExtractJWT(raw []byte, name string) (Secret, error) {
 	case text == "":
 		fault = "is empty"
 	case text == "null":
-		fault = "holds null, which jq prints for a missing field: did the request for the token fail?"
+		fault = "contains null, which jq prints for a missing field: did the request for the token fail?"
 	case text[0] == '{':
-		fault = "holds JSON with no JWT or several: is it an error response of the token service?"
+		fault = "contains JSON without exactly one JWT; check whether the token service returned an error"
 	case strings.HasPrefix(text, "ZXl"):
-		fault = "holds a JWT in base64, as a Kubernetes Secret does: decode it"
+		fault = "contains a base64-encoded JWT, as in a Kubernetes Secret; decode it first"
 	default:
-		fault = "does not hold exactly one signed JWT, which is three parts with dots between them"
+		fault = "doesn't contain exactly one signed JWT (three parts separated by dots)"
 	}
 	return Secret{}, fmt.Errorf("%w: %s %s", ErrNoJWT, name, fault)
 }

@@ -9,7 +9,8 @@ import (
 
 // ErrBadName is returned, before anything is sent, for a name that is invalid or would alter the
 // request path.
-var ErrBadName = errors.New("a name is 1 to 128 letters, digits, dots, underscores and dashes, and begins with a letter or digit")
+var ErrBadName = errors.New("a name must have 1 to 128 letters, digits, dots, underscores, or dashes, " +
+	"and begin with a letter or digit")
 
 // join appends each name to the trusted prefix as one path segment, or returns [ErrBadName]. Valid
 // names need no escaping, so the server authorises exactly the path the caller intended.

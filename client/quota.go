@@ -84,7 +84,8 @@ func (s Sys) WriteQuotaRequest(ctx context.Context, name string, req wire.QuotaR
 		return err
 	}
 	if stored, err := s.ReadQuota(ctx, name); err == nil && !stored.CountItems { // the caller need not be allowed to read
-		return errors.New("the rate limit was written, but counts a batch once: the node is too old to count items; upgrade it and write the limit again")
+		return errors.New("the rate limit was saved, but it counts each batch as one request because the node is " +
+			"too old to count items; upgrade the node and write the limit again")
 	}
 	return nil
 }

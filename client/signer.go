@@ -85,7 +85,8 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 	}
 	if ok && data.Derived && data.SupportsSigning {
 		if opts.Context == "" {
-			return nil, fmt.Errorf("%s: %w: it is derived, and has a public key only for a context", key, ErrNotASigningKey)
+			return nil, fmt.Errorf("%s: %w: it is a derived key, so set Context in the signer's options",
+				key, ErrNotASigningKey)
 		}
 		if data, err = t.ReadDerivedKey(ctx, key, []byte(opts.Context), version); err != nil {
 			return nil, err
@@ -213,7 +214,7 @@ func (s *Signer) send(ctx context.Context, req wire.SignRequest, digest []byte) 
 	}
 	body, ok := strings.CutPrefix(out.Signature, "vault:v"+strconv.Itoa(s.version)+":")
 	if !ok {
-		return nil, fmt.Errorf("sign with %s: %w: a signature of another version", s.key, ErrBadAnswer)
+		return nil, fmt.Errorf("sign with %s: %w: the signature is from another key version", s.key, ErrBadAnswer)
 	}
 
 	encoding := base64.StdEncoding
@@ -250,14 +251,14 @@ func (s *Signer) request(digest []byte, opts crypto.SignerOpts) (req wire.SignRe
 		// An ECDSA signature depends only on the digest, so any hash name of the right size works.
 		name, ok := hashOfLength(len(digest))
 		if !ok {
-			return req, fmt.Errorf("%w: a digest of %d bytes", ErrSignerOptions, len(digest))
+			return req, fmt.Errorf("%w: no supported hash has a digest of %d bytes", ErrSignerOptions, len(digest))
 		}
 		req.HashAlgorithm, req.MarshalingAlgorithm = name, wire.MarshalingASN1
 		return req, nil
 	}
 	name, ok := hashName(hash)
 	if !ok {
-		return req, fmt.Errorf("%w: the hash %v", ErrSignerOptions, hash)
+		return req, fmt.Errorf("%w: the hash %v isn't supported", ErrSignerOptions, hash)
 	}
 	req.HashAlgorithm, req.SignatureAlgorithm = name, wire.PaddingPKCS1v15
 	if pss, isPSS := opts.(*rsa.PSSOptions); isPSS {
@@ -269,7 +270,7 @@ func (s *Signer) request(digest []byte, opts crypto.SignerOpts) (req wire.SignRe
 
 func edRequest(message []byte, opts crypto.SignerOpts, hash crypto.Hash) (req wire.SignRequest, err error) {
 	if ed, ok := opts.(*ed25519.Options); ok && ed.Context != "" {
-		return req, fmt.Errorf("%w: Ed25519 with a context", ErrSignerOptions)
+		return req, fmt.Errorf("%w: Ed25519 contexts aren't supported", ErrSignerOptions)
 	}
 	switch {
 	case hash == 0:
@@ -291,7 +292,7 @@ func saltLength(n int) (wire.String, error) {
 	case n > 0:
 		return wire.StringOf(strconv.Itoa(n)), nil
 	default:
-		return wire.String{}, fmt.Errorf("%w: a salt length of %d", ErrSignerOptions, n)
+		return wire.String{}, fmt.Errorf("%w: the salt length %d isn't supported", ErrSignerOptions, n)
 	}
 }
 
@@ -345,20 +346,20 @@ func parsePublicKey(keyType, text string) (crypto.PublicKey, error) {
 	if keyType == wire.KeyEd25519 {
 		raw, err := base64.StdEncoding.DecodeString(text)
 		if err != nil || len(raw) != ed25519.PublicKeySize {
-			return nil, errors.New("no ed25519 public key")
+			return nil, errors.New("the server didn't return a valid Ed25519 public key")
 		}
 		return ed25519.PublicKey(raw), nil
 	}
 	if p := mldsakey.Parameters(strings.ToUpper(keyType)); p.PublicKeySize() != 0 {
 		raw, err := base64.StdEncoding.DecodeString(text)
 		if err != nil {
-			return nil, errors.New("no ML-DSA public key")
+			return nil, errors.New("the server didn't return a valid ML-DSA public key")
 		}
 		return mldsakey.NewPublicKey(p, raw)
 	}
 	block, rest := pem.Decode([]byte(text))
 	if block == nil || len(strings.TrimSpace(string(rest))) != 0 {
-		return nil, errors.New("no PEM public key")
+		return nil, errors.New("the server didn't return exactly one PEM public key")
 	}
 	public, err := x509.ParsePKIXPublicKey(block.Bytes)
 	if err != nil {
@@ -368,6 +369,6 @@ func parsePublicKey(keyType, text string) (crypto.PublicKey, error) {
 	case *ecdsa.PublicKey, *rsa.PublicKey:
 		return public, nil
 	default:
-		return nil, fmt.Errorf("a public key of type %T", public)
+		return nil, fmt.Errorf("public keys of type %T aren't supported", public)
 	}
 }

@@ -275,7 +275,8 @@ func (c *Client) openStreamAt(ctx context.Context, cl call, base *url.URL, token
 		return nil, true, withoutURL(err)
 	}
 	if resp.StatusCode < 400 {
-		return nil, true, fmt.Errorf("%w: a redirect (status %d), which is never followed", ErrBadAnswer, resp.StatusCode)
+		return nil, true, fmt.Errorf("%w: the server sent a redirect (status %d), "+
+			"and this client doesn't follow redirects", ErrBadAnswer, resp.StatusCode)
 	}
 	return nil, true, cl.responseError(&response{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), body: content})
 }

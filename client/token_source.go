@@ -99,7 +99,8 @@ func readPrivateFile(path string, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s is not a regular file", ErrTokenFile, path)
 	}
 	if perm := info.Mode().Perm(); perm&othersModes != 0 {
-		return nil, fmt.Errorf("%w: %s has mode %04o, others could read it: chmod 600 it, and revoke the token if they could have", ErrTokenFile, path, perm)
+		return nil, fmt.Errorf("%w: %s has mode %04o, so other users can access it; run chmod 600 on it, "+
+			"and revoke the token if someone may have read it", ErrTokenFile, path, perm)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, limit))
 	if err != nil {
@@ -144,7 +145,7 @@ func writePrivateFile(path, text string) (err error) {
 // maxToken is the size limit for a token, in bytes. The server issues no longer batch token.
 const maxToken = 4096
 
-var errBadToken = fmt.Errorf("a token is one line of printable characters, without spaces and at most %d", maxToken)
+var errBadToken = fmt.Errorf("a token must be one line of at most %d printable characters, without spaces", maxToken)
 
 // checkToken rejects a token that is not a valid header value (a pasted line break, a binary file).
 // Such a token must not reach net/http, which might quote it in an error message.

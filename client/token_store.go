@@ -145,7 +145,8 @@ func (s *tokenStore) find(server []string) (Secret, error) {
 	if others == nil {
 		return Secret{}, ErrNoToken
 	}
-	return Secret{}, fmt.Errorf("%w: a stored token goes only to its own server, and you are logged in at %s", ErrNoToken, oneLine(strings.Join(others, ", ")))
+	return Secret{}, fmt.Errorf("%w: no token is stored for this server, but you are logged in at %s",
+		ErrNoToken, oneLine(strings.Join(others, ", ")))
 }
 
 func (s *tokenStore) writeLogins() error {

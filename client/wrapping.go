@@ -23,10 +23,10 @@ var (
 	ErrWrapped = errors.New("the response is wrapped")
 	// ErrNothingWrapped: the function given to [Wrap] succeeded, but got no response that could be
 	// wrapped.
-	ErrNothingWrapped = errors.New("the call was carried out, but it has no response to wrap")
+	ErrNothingWrapped = errors.New("the call succeeded, but returned no response to wrap")
 	// ErrCreationPath: a wrapping token holds the response of another request than expected.
 	// Somebody may have replaced it on its way.
-	ErrCreationPath = errors.New("the wrapping token holds the response of another request")
+	ErrCreationPath = errors.New("the wrapping token was created by a different endpoint than expected")
 )
 
 // wrapKey is the context key of a *wrapRequest.
@@ -77,7 +77,8 @@ func (c *Client) send(ctx context.Context, cl call) (*response, error) {
 		return c.exchange(ctx, cl)
 	}
 	if asked.info.Load() != nil {
-		return nil, errors.New("one Wrap wraps one call: this one was not sent")
+		return nil, errors.New("the request wasn't sent because Wrap can wrap only one call; " +
+			"use a separate Wrap for each")
 	}
 	cl.wrapTTL, cl.accept = asked.ttl, nil
 	info, err := c.fetchWrapInfo(ctx, cl)
@@ -199,7 +200,7 @@ func (a AppRole) LoginWrapped(ctx context.Context, roleID string, wrappingToken 
 		return nil, err
 	}
 	if !secretIDPath.MatchString(about.CreationPath) {
-		return nil, fmt.Errorf("%w: %s makes no secret id", ErrCreationPath, oneLine(about.CreationPath))
+		return nil, fmt.Errorf("%w: %s doesn't create secret IDs", ErrCreationPath, oneLine(about.CreationPath))
 	}
 	var made wire.SecretIDCreated
 	if _, err := a.c.Wrapping().Unwrap(ctx, wrappingToken, &made); err != nil {

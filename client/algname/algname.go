@@ -47,11 +47,11 @@ func Advice(word string, choices []string) string {
 	})
 	switch {
 	case len(meant) != 0:
-		return "here that is called " + strings.Join(meant, " or ")
+		return "Signet calls that " + strings.Join(meant, " or ")
 	case slices.Contains(strings.Fields(lacking), folded):
-		return "Signet does not have that algorithm: want one of " + strings.Join(choices, ", ")
+		return "Signet doesn't support that algorithm; use one of " + strings.Join(choices, ", ")
 	}
-	return "want one of " + strings.Join(choices, ", ")
+	return "use one of " + strings.Join(choices, ", ")
 }
 
 // fold returns the ASCII letters and digits of s, in lower case.

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrQuorum means that a checkpoint is signed by its log, but not by the witnesses that the trust file demands.
-var ErrQuorum = errors.New("the checkpoint lacks the cosignatures that the trust file demands")
+var ErrQuorum = errors.New("the checkpoint lacks the cosignatures that the trust file requires")
 
 // Checkpoint is a verified checkpoint.
 type Checkpoint struct {

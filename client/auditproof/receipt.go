@@ -46,15 +46,17 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 		return nil, err
 	}
 	if n := strings.Count(text, receiptHeader); n > 1 {
-		return nil, fmt.Errorf("the file has %d receipts, and none was checked; save each in a file of its own", n)
+		return nil, fmt.Errorf("the file contains %d receipts, so none was checked; save each receipt in its own file",
+			n)
 	}
 	extra, err := torchwood.ProofExtraData([]byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("it is no receipt, as 'signet audit prove' prints one: %w", err)
+		return nil, fmt.Errorf("it isn't a receipt from 'signet audit prove': %w", err)
 	}
 	proof, signed, whole := strings.Cut(text, "\n\n")
 	if !whole {
-		return nil, errors.New("it has no checkpoint: its end or its empty lines were lost")
+		return nil, errors.New("the receipt has no checkpoint; it was probably truncated or lost its empty lines, " +
+			"so copy it again")
 	}
 	c, err := t.OpenCheckpoint([]byte(signed))
 	if err != nil {
@@ -69,7 +71,7 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 		return nil, err
 	}
 	if tree.Origin != c.Origin || TreeOf(tree.AuditTreeHead) != c.Tree {
-		return nil, errors.New("the statement of the tree belongs to another checkpoint")
+		return nil, errors.New("the receipt's tree statement belongs to another checkpoint")
 	}
 	r := &Receipt{Record: string(line), NodeID: tree.NodeID, Origin: c.Origin, Size: c.N, Accepted: tree.Time, Cosigned: c.Cosigned}
 	var index uint64
@@ -79,7 +81,7 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 	}
 	r.Seq = tree.FirstSeq + index
 	if r.Hashed = HashedAt(tree, r.Seq); !strings.HasPrefix(r.Record, fmt.Sprintf(`{"seq":%d,`, r.Seq)) {
-		return nil, errors.New("it proves no record, but the placeholder for one that was lost")
+		return nil, errors.New("the receipt proves only the placeholder for a lost record, not the record itself")
 	}
 	return r, nil
 }

@@ -61,9 +61,9 @@ func ParseCheckpoints(saved []byte) (all []SavedCheckpoint, err error) {
 		signed := text[:len(text)-len(rest)]
 		if err != nil || !strings.Contains(signed, "\n\n"+signaturePrefix) {
 			if len(all) == 0 {
-				return nil, errors.New("it has no signed checkpoint, as 'signet audit checkpoint' prints them")
+				return nil, errors.New("it contains no signed checkpoint; save one with 'signet audit checkpoint'")
 			}
-			return nil, fmt.Errorf("what follows its checkpoint number %d is no signed checkpoint", len(all))
+			return nil, fmt.Errorf("the text after checkpoint number %d isn't a signed checkpoint", len(all))
 		}
 		all, text = append(all, SavedCheckpoint{c.Origin, c.Tree, []byte(signed)}), strings.TrimLeft(rest, "\n")
 	}

@@ -59,16 +59,17 @@ func SignStatement(t *wire.AuditTree, key note.Signer) ([]byte, error) {
 func OpenStatement(signed []byte, keys note.Verifiers) (*wire.AuditTree, error) {
 	n, err := note.Open(signed, keys)
 	if err != nil {
-		return nil, fmt.Errorf("the statement of the tree: %w", err)
+		return nil, fmt.Errorf("can't verify the audit tree statement: %w", err)
 	}
 	t := new(wire.AuditTree)
 	if text, ok := strings.CutPrefix(n.Text, statementHeader); !ok || json.Unmarshal([]byte(text), t) != nil {
-		return nil, errors.New("this is no statement of a tree, or a later release wrote it")
+		return nil, errors.New("the audit tree statement has an unknown format; if a later release wrote it, " +
+			"upgrade this program")
 	}
 	for _, sig := range n.Sigs {
 		if sig.Name == t.Origin {
 			return t, nil
 		}
 	}
-	return nil, errors.New("the statement of the tree is signed by the key of another log")
+	return nil, errors.New("the audit tree statement is signed by the key of another log")
 }

@@ -50,7 +50,7 @@ func ParseTrust(saved []byte) (*Trust, error) {
 		if strings.HasPrefix(why, "quorum") {
 			why = "its quorum names no witness or group"
 		}
-		return nil, fmt.Errorf("it is no trust file, as 'signet audit trust' prints one: %s", strings.TrimRight(why, ": "))
+		return nil, fmt.Errorf("it isn't a trust file from 'signet audit trust': %s", strings.TrimRight(why, ": "))
 	}
 	t := &Trust{logs: map[string]string{}}
 	for line := range strings.Lines(text) {
@@ -70,7 +70,7 @@ func ParseTrust(saved []byte) (*Trust, error) {
 		t.rules += line
 	}
 	if len(t.logs) == 0 {
-		return nil, errors.New("it has the key of no log")
+		return nil, errors.New("it contains no audit log keys; create a trust file with 'signet audit trust'")
 	}
 	return t, nil
 }

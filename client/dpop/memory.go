@@ -14,7 +14,7 @@ const (
 )
 
 // ErrFull means that a Memory cannot take another proof now.
-var ErrFull = errors.New("too many DPoP proofs were used in the last minutes")
+var ErrFull = errors.New("too many DPoP proofs were received in the last few minutes")
 
 // Memory holds the proofs that were used while they are fresh (RFC 9449, section 11.1). The zero value is
 // empty, and it is safe for concurrent use.

@@ -58,9 +58,9 @@ type Proof struct {
 func Parse(r Request) (*Proof, error) {
 	switch {
 	case len(r.Proofs) == 0:
-		return nil, invalid("the header DPoP is missing")
+		return nil, invalid("the DPoP header is missing")
 	case len(r.Proofs) > 1:
-		return nil, invalid("the header DPoP is given more than once")
+		return nil, invalid("the request has more than one DPoP header")
 	case len(r.Proofs[0]) > MaxProof:
 		return nil, invalid("it is longer than 8 KiB")
 	}
@@ -121,7 +121,7 @@ func signerOf(t *jose.Token) (string, error) {
 		return "", invalid("its jwk: " + err.Error())
 	}
 	if !key.Verifies(t) {
-		return "", invalid("its jwk has not signed it")
+		return "", invalid("its signature doesn't match the jwk in its header")
 	}
 	thumbprint, err := key.Thumbprint()
 	if err != nil {

@@ -36,7 +36,7 @@ func MarshalPrivateKey(p Parameters, seed, public []byte) ([]byte, error) {
 		return nil, ErrOtherAlgorithm
 	}
 	if len(seed) != SeedSize {
-		return nil, errors.New("an ML-DSA seed has 32 bytes")
+		return nil, errors.New("an ML-DSA seed must have 32 bytes")
 	}
 	version, optional := []byte{0}, []byte(nil)
 	if public != nil {

@@ -71,7 +71,7 @@ func NewPublicKey(p Parameters, raw []byte) (*PublicKey, error) {
 	case size == 0:
 		return nil, ErrOtherAlgorithm
 	case len(raw) != size:
-		return nil, fmt.Errorf("an %s public key has %d bytes, not %d", p, size, len(raw))
+		return nil, fmt.Errorf("an %s public key must have %d bytes, not %d", p, size, len(raw))
 	}
 	return &PublicKey{p, string(raw)}, nil
 }

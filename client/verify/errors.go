@@ -76,7 +76,7 @@ type refusal struct {
 }
 
 func (r *refusal) Error() string {
-	return "the token is refused (" + string(r.reason) + "): " + r.detail
+	return "the token is rejected (" + string(r.reason) + "): " + r.detail
 }
 
 func (r *refusal) Unwrap() error { return r.reason }

@@ -23,11 +23,12 @@ func (v *Verifier) checkHolder(p *presented, bound bool, thumbprint string) erro
 	case v.gatewayHeader != "", !bound && p.proof == nil:
 		return nil
 	case !bound:
-		return tell(BadProof, invalidToken, "it is bound to no key: send it as Bearer")
+		return tell(BadProof, invalidToken, "it isn't bound to a DPoP key; send it with the Bearer scheme")
 	case v.proofs == nil:
-		return tell(BadProof, invalidToken, "it is bound to a key, and this service checks no proofs: it needs the option DPoP or BehindGateway")
+		return tell(BadProof, invalidToken, "it is bound to a DPoP key, but this service doesn't check proofs; "+
+			"the service needs the DPoP or BehindGateway option")
 	case p.proof == nil:
-		return tell(BadProof, invalidToken, "it is bound to a key: send it with the scheme DPoP, and a proof")
+		return tell(BadProof, invalidToken, "it is bound to a key; send it with the DPoP scheme and a proof")
 	}
 	return v.proofs.check(p, thumbprint)
 }
@@ -54,7 +55,7 @@ func (s *proofs) check(p *presented, thumbprint string) error {
 		return tell(BadProof, invalidProof, err.Error())
 	}
 	if proof.Thumbprint != thumbprint {
-		return tell(BadProof, invalidProof, "the proof is of another key than the token is bound to")
+		return tell(BadProof, invalidProof, "the DPoP proof isn't signed by the key that the token is bound to")
 	}
 	if _, own := dpop.NonceTime(s.key(), proof.Nonce); !own && !s.shared {
 		proof.Nonce = "" // probably another instance's, which must not lock out a client whose iat is right

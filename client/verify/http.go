@@ -36,7 +36,7 @@ func (v *Verifier) Require(scopes ...string) func(http.Handler) http.Handler {
 			p, claims, err := v.verifyRequest(w, r, scopes)
 			if err != nil {
 				if v.usable() == nil {
-					v.log.DebugContext(r.Context(), "verify: request refused", "error", err)
+					v.log.DebugContext(r.Context(), "verify: request rejected", "error", err)
 				}
 				http.Error(w, http.StatusText(Status(err)), Status(err))
 				return
@@ -82,7 +82,7 @@ func (v *Verifier) presentedBy(r *http.Request) (p presented, err error) {
 	lines := r.Header[name]
 	switch {
 	case len(lines) > 1:
-		return p, tell(Malformed, invalidRequest, "the header "+name+" is given more than once")
+		return p, tell(Malformed, invalidRequest, "the request has more than one "+name+" header")
 	case len(lines) == 0 || lines[0] == "":
 		return p, ErrNoToken
 	case name != "Authorization":
@@ -96,7 +96,7 @@ func (v *Verifier) presentedBy(r *http.Request) (p presented, err error) {
 		return presented{}, ErrNoToken
 	}
 	if p.token == "" {
-		return p, tell(Malformed, invalidRequest, "the header Authorization has a scheme and no token")
+		return p, tell(Malformed, invalidRequest, "the Authorization header has a scheme but no token")
 	}
 	return p, nil
 }

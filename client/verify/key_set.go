@@ -37,7 +37,7 @@ type key func(*jose.Token) bool
 func parseKeySet(body []byte) (keySet, error) {
 	entries, ok := jose.SplitJWKS(body)
 	if !ok || len(entries) > maxKeys {
-		return keySet{}, fmt.Errorf("this is not a JWKS of at most %d keys", maxKeys)
+		return keySet{}, fmt.Errorf("the response must be a JWKS with at most %d keys", maxKeys)
 	}
 	set := keySet{map[string]key{}, map[jose.Alg][]key{}, map[string]*jose.Header{}}
 	for _, raw := range entries {

@@ -56,9 +56,9 @@ func (s *keySource) checkSignature(ctx context.Context, t *jose.Token) error {
 	case !found && t.Header.Alg.Symmetric():
 		return refuse(UnknownKey, "it is signed with a shared secret, which is never published: only Signet can verify it, at jwt/verify")
 	case !found:
-		return refuse(UnknownKey, "the issuer publishes no key for it")
+		return refuse(UnknownKey, "its signing key isn't in the issuer's JWKS")
 	case !signed:
-		return refuse(BadSignature, "the key that it names has not signed it")
+		return refuse(BadSignature, "its signature doesn't match the issuer's key")
 	}
 	return nil
 }
@@ -150,10 +150,11 @@ func (s *keySource) discover(body []byte) error {
 		JWKSURI string `json:"jwks_uri"`
 	}
 	if json.Unmarshal(body, &metadata) != nil {
-		return errors.New("this is not an issuer's metadata")
+		return errors.New("the response isn't an issuer's discovery document")
 	}
 	if metadata.Issuer != s.issuer {
-		return fmt.Errorf("the issuer's URL is %.200q, not %q: give that to New, with a JWKSURL if the service cannot reach it", metadata.Issuer, s.issuer)
+		return fmt.Errorf("the issuer's URL is %.200q, not %q; pass the first URL to New, "+
+			"and add JWKSURL if the service can't reach it", metadata.Issuer, s.issuer)
 	}
 	if err := checkURL("its jwks_uri", metadata.JWKSURI); err != nil {
 		return err

@@ -168,11 +168,12 @@ func newSettings(issuer string, options []Option) (settings, error) {
 	case issuer == "":
 		return s, errors.New("the issuer is empty")
 	case s.anyAudience == (s.required.Audience != ""):
-		return s, errors.New("name the service with Audience, or else give AnyAudience")
+		return s, errors.New("pass exactly one of the options Audience and AnyAudience")
 	case s.publicURL != "" && s.gatewayHeader != "":
-		return s, errors.New("give DPoP or BehindGateway, not both: either the service checks proofs, or the gateway")
+		return s, errors.New("pass DPoP if this service checks proofs, or BehindGateway if a gateway does, " +
+			"but not both")
 	case s.publicURL == "" && s.nonceKey != nil:
-		return s, errors.New("a NonceKey needs DPoP")
+		return s, errors.New("the NonceKey option requires the DPoP option")
 	case s.jwksURL == "":
 		return s, checkURL("without a JWKSURL, the issuer", issuer)
 	}

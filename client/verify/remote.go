@@ -108,9 +108,9 @@ type statusError struct {
 
 func (e *statusError) Error() string {
 	if e.code == "" {
-		return fmt.Sprintf("%s answered %d", e.url, e.status)
+		return fmt.Sprintf("%s responded with status %d", e.url, e.status)
 	}
-	return fmt.Sprintf("%s answered %d %s", e.url, e.status, e.code)
+	return fmt.Sprintf("%s responded with status %d %s", e.url, e.status, e.code)
 }
 
 var codeForm = regexp.MustCompile(`^[a-z_]{1,40}$`)

@@ -87,7 +87,7 @@ type question struct {
 }
 
 // errDown marks the failures to which Revocation.WhenDown applies.
-var errDown = errors.New("no answer from Signet")
+var errDown = errors.New("no response from Signet")
 
 // newRevocations takes keysFrom, the URL at which the Verifier starts to look for its keys.
 func newRevocations(remote *remote, issuer, keysFrom string, r Revocation) (*revocations, error) {
@@ -112,7 +112,7 @@ func newRevocations(remote *remote, issuer, keysFrom string, r Revocation) (*rev
 			return err
 		}
 		if token = strings.TrimSpace(token); token == "" || strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-			return errors.New("its result is not a token") // net/http would refuse it, which looks like an outage
+			return errors.New("the function didn't return a valid token") // net/http would refuse it, which looks like an outage
 		}
 		req.Header.Set("Authorization", "Bearer "+token)
 		return nil
@@ -152,8 +152,8 @@ func (r *revocations) ready(ctx context.Context) error {
 }
 
 func (r *revocations) neverReached(cause error) error {
-	return unavailable(fmt.Errorf("asking about revocation: %s has never responded; if the service reaches Signet at another address, "+
-		"set Revocation.URL: %w", r.url, cause))
+	return unavailable(fmt.Errorf("can't check for revocation: %s has never responded; "+
+		"if the service reaches Signet at another address, set Revocation.URL: %w", r.url, cause))
 }
 
 // check returns nil if a token with a valid signature may pass.
@@ -177,7 +177,7 @@ func (r *revocations) check(ctx context.Context, token string) error {
 	case err == nil, r.whenDown == Accept && errors.Is(err, errDown):
 		return nil
 	}
-	return unavailable(fmt.Errorf("asking about revocation: %w", err))
+	return unavailable(fmt.Errorf("can't check for revocation: %w", err))
 }
 
 // lookUp returns the last answer about a token. If that is too old, it also returns the question to wait for,

@@ -55,7 +55,7 @@ func (v *Verifier) Close() {
 // usable returns an error unless New has made v, and it is not closed.
 func (v *Verifier) usable() error {
 	if v == nil || v.keys == nil {
-		return unavailable(errors.New("the Verifier was not made by New"))
+		return unavailable(errors.New("the Verifier must be created with verify.New"))
 	}
 	if v.remote.ctx.Err() != nil {
 		return unavailable(errClosed)
@@ -139,7 +139,7 @@ func (v *Verifier) checkValidity(c *jose.Claims) error {
 	case WrongIssuer:
 		return refuse(reason, "its iss is not "+required.Issuer)
 	case WrongAudience:
-		return refuse(reason, "its aud lacks "+required.Audience)
+		return refuse(reason, "its aud claim doesn't include "+required.Audience)
 	default:
 		return refuse(reason, "it is not valid at "+time.Unix(required.Now, 0).UTC().Format(time.RFC3339))
 	}

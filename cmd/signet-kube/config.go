@@ -79,9 +79,9 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 	signs, encrypts := c.signingKey != keyName{}, c.encryptionKey != keyName{}
 	switch {
 	case flags.NArg() > 0:
-		return nil, errors.New("there are flags only, and no arguments")
+		return nil, errors.New("unexpected argument; signet-kube accepts only flags")
 	case !signs && !encrypts:
-		return nil, errors.New("nothing to serve: give --signing-key, --encryption-key or both")
+		return nil, errors.New("no key was specified; pass --signing-key, --encryption-key, or both")
 	case !signs && (flags.Changed("max-token-lifetime") || flags.Changed("public-key-file")):
 		return nil, errors.New("--max-token-lifetime and --public-key-file need --signing-key")
 	case !encrypts && flags.Changed("grace"):
@@ -89,7 +89,7 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 	case c.secretIDFile != "" && c.roleIDFile == "":
 		return nil, errors.New("--secret-id-file needs --role-id-file")
 	case c.maxLifetime < 10*time.Minute || c.maxLifetime > 100*365*24*time.Hour:
-		return nil, errors.New("--max-token-lifetime must be from 10m, which kube-apiserver demands, to 100 years")
+		return nil, errors.New("--max-token-lifetime must be from 10m (kube-apiserver's minimum) to 100 years")
 	case c.refresh < time.Second || c.refresh > time.Hour:
 		return nil, errors.New("--refresh must be from 1s to 1h")
 	case c.grace < 0:
@@ -118,7 +118,7 @@ func (k keyName) String() string { return k.mount + "/" + k.name }
 // set parses NAME, MOUNT/NAME or the key's path in the API, MOUNT/keys/NAME.
 func (k *keyName) set(text string) error {
 	if *k != (keyName{}) {
-		return errors.New("a socket has one key")
+		return errors.New("this flag can be used only once, because each socket uses one key")
 	}
 	text = strings.Trim(savedtext.Plain(text), `/"' `)
 	k.mount, k.name = "transit", text
@@ -126,7 +126,7 @@ func (k *keyName) set(text string) error {
 		k.mount, k.name = strings.TrimSuffix(text[:i], "/keys"), text[i+1:]
 	}
 	if k.name == "" {
-		return errors.New("want the name of a key")
+		return errors.New("the key name is missing")
 	}
 	return nil
 }

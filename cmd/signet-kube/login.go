@@ -44,7 +44,9 @@ func connect(c *config, log hclog.Logger) (*client.Client, error) {
 	case c.roleIDFile == "" && settings.ClientCert != "" && (login.Method == "" || login.Method == "cert"):
 		source = signet.CertAuth(login.Mount).TokenSource(login.Role)
 	default:
-		err = errors.New("no login: set SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY, or give --role-id-file and --secret-id-file; tokens and other values of SIGNET_AUTH_METHOD are not used")
+		err = errors.New("no credentials are configured; set SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY, " +
+			"or pass --role-id-file and --secret-id-file (signet-kube doesn't support tokens or other values of " +
+			"SIGNET_AUTH_METHOD)")
 	}
 	return signet, err
 }

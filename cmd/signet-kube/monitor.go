@@ -37,7 +37,8 @@ func newMonitor() *monitor {
 			Name: "signet_kube_calls_total", Help: "Calls from kube-apiserver, by outcome: ok or failed.",
 		}, []string{"call", "outcome"}),
 		duration: promauto.With(r).NewHistogramVec(prometheus.HistogramOpts{
-			Name: "signet_kube_call_duration_seconds", Help: "Time to answer a call.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9),
+			Name: "signet_kube_call_duration_seconds", Help: "Time taken to respond to a call from kube-apiserver.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 4, 9),
 		}, []string{"call"}),
 	}
 }
@@ -59,7 +60,8 @@ func (m *monitor) add(use string, key keyName, health func() keyHealth) {
 		promauto.With(m.registry).NewGaugeFunc(options, func() float64 { return float64(value(health())) })
 	}
 	gauge("signet_kube_key_version", "The version that signs or encrypts.", func(h keyHealth) int64 { return int64(h.version) })
-	gauge("signet_kube_key_read_timestamp_seconds", "When Signet last answered for the key.", func(h keyHealth) int64 { return max(h.read.Unix(), 0) })
+	gauge("signet_kube_key_read_timestamp_seconds", "Time at which the key was last read from Signet.",
+		func(h keyHealth) int64 { return max(h.read.Unix(), 0) })
 	gauge("signet_kube_key_ready", "1 if the key can be used.", func(h keyHealth) int64 {
 		if h.err != nil {
 			return 0

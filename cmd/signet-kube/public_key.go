@@ -84,7 +84,7 @@ func parsePublicKey(block *pem.Block) (_ publicKey, err error) {
 	var public any
 	switch {
 	case strings.Contains(block.Type, "PRIVATE"):
-		return "", errors.New("the file holds a private key: give its public half, which 'openssl pkey -pubout' prints")
+		return "", errors.New("the file contains a private key; extract the public key with 'openssl pkey -pubout'")
 	case block.Type == "CERTIFICATE":
 		var certificate *x509.Certificate
 		if certificate, err = x509.ParseCertificate(block.Bytes); err == nil {
@@ -96,7 +96,7 @@ func parsePublicKey(block *pem.Block) (_ publicKey, err error) {
 		public, err = x509.ParsePKIXPublicKey(block.Bytes)
 	}
 	if err != nil {
-		return "", fmt.Errorf("the file has a block %.40q that is no public key", block.Type)
+		return "", fmt.Errorf("the file contains a %.40q block, which isn't a public key", block.Type)
 	}
 	der, _ := x509.MarshalPKIXPublicKey(public)
 	_, _, err = publicKey(der).alg()

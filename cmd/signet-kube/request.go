@@ -38,13 +38,13 @@ func explain(err error) error {
 	case unknownCA:
 		return fmt.Errorf("set SIGNET_CACERT to the file with the CA certificate of the Signet nodes: %w", err)
 	case strings.Contains(err.Error(), "HTTP request to an HTTPS server"): // net/http's refusal, which has no code
-		return fmt.Errorf("write https:// in SIGNET_ADDR: %w", err)
+		return fmt.Errorf("the server requires TLS, so use https:// in SIGNET_ADDR: %w", err)
 	case errors.Is(err, client.ErrSealed):
-		return fmt.Errorf("an unseal is needed, since Signet is sealed: %w", err)
+		return fmt.Errorf("the Signet node is sealed, so run 'signet operator unseal': %w", err)
 	case errors.Is(err, client.ErrUnavailable):
 		return fmt.Errorf("no Signet node is available: %w", err)
 	case errors.Is(err, client.ErrPermissionDenied) && !errors.Is(err, client.ErrInvalidToken):
-		return fmt.Errorf("the policies of the login do not allow this, or the key has another name: %w", err)
+		return fmt.Errorf("access was denied, so check the key's name and the policies of signet-kube's role: %w", err)
 	}
 	return err
 }

@@ -119,8 +119,9 @@ func (id keyID) isWithdrawnIn(data *wire.KeyData) bool {
 }
 
 func lossOf(id keyID) error {
-	return fmt.Errorf("restart no API server, since only their caches hold the Secrets of version %d of the key %s, which Signet has lost: "+
-		"enable and rotate the key, rewrite all Secrets, and then restart signet-kube", id.version, id.key)
+	return fmt.Errorf("don't restart any API server: Signet has lost version %d of the key %s, "+
+		"so the Secrets that it encrypted exist only in the API servers' caches; enable and rotate the key, "+
+		"rewrite all Secrets, and then restart signet-kube", id.version, id.key)
 }
 
 // defaultID returns the id of the key's default version, if that can protect Secrets.
@@ -129,7 +130,8 @@ func defaultID(data *wire.KeyData, key keyName) (keyID, error) {
 	version, found := data.Keys[number]
 	switch {
 	case !data.SupportsEncryption || data.SupportsSigning || data.Derived:
-		return keyID{}, fmt.Errorf("the key %s cannot protect Secrets: that takes a key of the type %s or of another cipher, which is not derived", key, wire.KeyAES256GCM)
+		return keyID{}, fmt.Errorf("the key %s can't encrypt Secrets; "+
+			"use a symmetric encryption key that isn't derived, such as one of type %s", key, wire.KeyAES256GCM)
 	case !found || data.VersionStates[number] != "":
 		return keyID{}, fmt.Errorf("version %s of the key %s is %s: rotate the key", number, key, cmp.Or(data.VersionStates[number], "missing"))
 	}
@@ -185,7 +187,7 @@ func (s *secrets) advance(ctx context.Context) *reading[keyID] {
 	if read.value != old.value {
 		if err := s.adopt(ctx, read.value); err != nil {
 			next = &reading[keyID]{value: old.value, err: err, since: cmp.Or(old.since, time.Now())}
-			s.log.Error("the key id stays as it is", "error", err)
+			s.log.Error("can't switch to the new key ID; keeping the current one", "error", err)
 		}
 	}
 	s.reported.Store(next)
@@ -197,14 +199,15 @@ func (s *secrets) advance(ctx context.Context) *reading[keyID] {
 func (s *secrets) adopt(ctx context.Context, id keyID) error {
 	last := s.reported.Load().value
 	if slices.Contains(s.history, id) || id.key == last.key && id.version < last.version && id.created <= last.created {
-		return fmt.Errorf("the key id would go back from %s to %s, as after a rebuild from an old backup: rotate the key, then rewrite all Secrets before kube-apiserver restarts", last, id)
+		return fmt.Errorf("the key ID would go back from %s to %s, which can happen after restoring an old backup; "+
+			"rotate the key, then rewrite all Secrets before kube-apiserver restarts", last, id)
 	}
 	if _, err := encrypt(ctx, s.signet, id, []byte(probeText)); err != nil {
 		return err
 	}
 	history := append(slices.Clip(s.history), id)
 	if err := s.state.writeKeyIDs(history); err != nil { // after a restart the id could go back
-		return fmt.Errorf("the new key id cannot be saved: %w", err)
+		return fmt.Errorf("the new key ID cannot be saved: %w", err)
 	}
 	s.history = history
 	s.log.Info("encrypting", "key_id", id.String())
@@ -231,7 +234,8 @@ func (s *secrets) Encrypt(ctx context.Context, req *kms.EncryptRequest) (*kms.En
 func (s *secrets) Decrypt(ctx context.Context, req *kms.DecryptRequest) (*kms.DecryptResponse, error) {
 	id, ok := parseKeyID(req.GetKeyId())
 	if !ok {
-		return nil, errors.New("the key id is not one of signet-kube: another KMS plugin wrote this under the same provider name")
+		return nil, errors.New("can't decrypt data whose key ID isn't from signet-kube; " +
+			"another KMS plugin encrypted it under the same provider name")
 	}
 	plaintext, err := decrypt(ctx, s.signet, id.key, string(req.GetCiphertext()))
 	if err != nil && id.key != s.config.encryptionKey {

@@ -127,7 +127,7 @@ func intercept(m *monitor, log hclog.Logger) grpc.UnaryServerInterceptor {
 		if err == nil {
 			return out, nil
 		}
-		log.Error("a call failed", "call", call, "error", err)
+		log.Error("call from kube-apiserver failed", "call", call, "error", err)
 		if _, coded := status.FromError(err); coded {
 			return nil, err
 		}

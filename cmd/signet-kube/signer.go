@@ -70,10 +70,10 @@ func newSigner(c *config, signet *client.Client, state stateDir, log hclog.Logge
 	s.key = newWatcher(c.signingKey, s.log, s.load)
 	saved := &keySet{}
 	if saved.withdrawn, _, err = state.readKeys(withdrawnFile); err != nil {
-		return nil, fmt.Errorf("%w: remove it, and every --public-key-file whose key has leaked", err)
+		return nil, fmt.Errorf("%w; delete that file, and remove every --public-key-file whose key has leaked", err)
 	}
 	if saved.versions, saved.at, err = state.readKeys(publicKeysFile); err != nil {
-		s.log.Warn("the saved public keys are not used", "error", err)
+		s.log.Warn("ignoring the saved public keys", "error", err)
 	}
 	s.published.Store(saved)
 	return s, nil
@@ -153,7 +153,9 @@ func (k *signingKey) check(v *keyVersion, c *config) error {
 		return fmt.Errorf("version %d of the key %s cannot sign: rotate the key", v.number, c.signingKey)
 	}
 	if oldest := k.versions[len(k.versions)-1]; len(k.versions) == maxVersions && time.Since(oldest.created) < c.maxLifetime {
-		return fmt.Errorf("more than %d versions of the key %s have tokens that are valid, and the oldest are not published: rotate it less often, or lower --max-token-lifetime", maxVersions, c.signingKey)
+		return fmt.Errorf("more than %d versions of the key %s may have unexpired tokens, "+
+			"so the oldest versions aren't published; rotate the key less often, or lower --max-token-lifetime",
+			maxVersions, c.signingKey)
 	}
 	return nil
 }
@@ -175,7 +177,8 @@ func (s *signer) FetchKeys(ctx context.Context, _ *externaljwt.FetchKeysRequest)
 	case set.at.IsZero():
 		return nil, cmp.Or(s.key.last().err, ctx.Err())
 	case len(keys) == 0:
-		return nil, fmt.Errorf("no version of the key %s may verify, and kube-apiserver keeps its last keys until one does: rotate the key", s.config.signingKey)
+		return nil, fmt.Errorf("no version of the key %s can verify tokens, "+
+			"so kube-apiserver keeps using its cached keys; rotate the key", s.config.signingKey)
 	}
 	out := &externaljwt.FetchKeysResponse{DataTimestamp: timestamppb.New(set.at), RefreshHintSeconds: int64(s.config.refresh / time.Second)}
 	for _, k := range keys {
@@ -191,7 +194,7 @@ func (s *signer) Sign(ctx context.Context, req *externaljwt.SignJWTRequest) (out
 		err = s.checkClaims(payload)
 	}
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, "the claims are refused: "+err.Error())
+		return nil, status.Error(codes.InvalidArgument, "can't sign the token's claims: "+err.Error())
 	}
 	// A refusal may mean that the version was withdrawn, or the login's token: read the key and try again.
 	for _, maxAge := range []time.Duration{2 * s.config.refresh, 0} {
@@ -212,7 +215,7 @@ func (s *signer) Sign(ctx context.Context, req *externaljwt.SignJWTRequest) (out
 func (s *signer) checkClaims(payload []byte) error {
 	claims, err := jose.ParseClaims(payload)
 	if err != nil {
-		return errors.New("they are not those of a JWT with an exp")
+		return errors.New("they must be valid JWT claims that include exp")
 	}
 	if claims.Expires.Unix() > time.Now().Add(s.config.maxLifetime+time.Minute).Unix() {
 		return errors.New("the token would outlive --max-token-lifetime; restart kube-apiserver, which reads that setting only at its start")
@@ -242,7 +245,7 @@ func sign(ctx context.Context, transit client.Transit, key keyName, v *keyVersio
 	}
 	signature := signed.Signature[strings.LastIndexByte(signed.Signature, ':')+1:]
 	if !v.madeSignatureOf(string(input) + "." + signature) {
-		return nil, fmt.Errorf("the signature does not fit the published key of version %d of %s", v.number, key)
+		return nil, fmt.Errorf("the signature does not match the published key of version %d of %s", v.number, key)
 	}
 	return &externaljwt.SignJWTResponse{Header: header.Segment(), Signature: signature}, nil
 }

@@ -60,7 +60,7 @@ func (d stateDir) writeKeySet(set *keySet) error {
 		return nil
 	}
 	if stays := unless(os.Remove(filepath.Join(string(d), publicKeysFile)), fs.ErrNotExist); stays != nil {
-		return fmt.Errorf("%w; the saved ones are out of date, and stay: %w", err, stays)
+		return fmt.Errorf("%w; the outdated saved keys couldn't be removed either: %w", err, stays)
 	}
 	return err
 }
@@ -74,7 +74,7 @@ func (d stateDir) readKeyIDs() (ids []keyID, err error) {
 	for line := range strings.FieldsSeq(string(text)) {
 		id, ok := parseKeyID(line)
 		if !ok {
-			return nil, fmt.Errorf("%s is damaged: remove it, which loses no key", path)
+			return nil, fmt.Errorf("%s is damaged; you can safely remove it, because it contains no keys", path)
 		}
 		ids = append(ids, id)
 	}

@@ -33,7 +33,8 @@ type signingKey struct {
 
 func parseSigningKey(data *wire.KeyData) (*signingKey, error) {
 	if data.Issuer != "" {
-		return nil, fmt.Errorf("the key %s belongs to an issuer, and signs nothing else: use a transit key", data.Name)
+		return nil, fmt.Errorf("the key %s belongs to an issuer, so it can sign only that issuer's tokens; "+
+			"use a transit key", data.Name)
 	}
 	key := &signingKey{current: -1}
 	for n := data.LatestVersion; n > max(0, data.LatestVersion-maxVersions); n-- {

@@ -37,7 +37,8 @@ type watcher[V any] struct {
 
 func newWatcher[V any](key keyName, log hclog.Logger, load func(context.Context) (V, error)) *watcher[V] {
 	w := &watcher[V]{load: load, log: log}
-	w.latest.Store(&reading[V]{err: fmt.Errorf("no Signet node has answered for the key %s yet", key), since: time.Now()})
+	w.latest.Store(&reading[V]{err: fmt.Errorf("the key %s hasn't been read yet because no Signet node has responded",
+		key), since: time.Now()})
 	return w
 }
 

@@ -94,7 +94,8 @@ func (i *IssuerView) tightestProfile(spec keySpec) (name string, room int64) {
 func (i *IssuerView) checkChange(next keySpec) error {
 	now := i.specOf(i.current())
 	if next.alg.Symmetric() && !now.alg.Symmetric() && !i.Outbound {
-		return errs.Invalid("alg", "%s uses a shared secret, which is never published, so all who verify with the JWKS would refuse the tokens of %s; create another issuer", next.alg, i.Name)
+		return errs.Invalid("alg", "%s uses a shared secret, which is never published, "+
+			"so verifiers that use the JWKS would reject the tokens of %s; create another issuer", next.alg, i.Name)
 	}
 	if name, room := i.tightestProfile(next); name != "" && room < leastRoom && next.overhead() > now.overhead() {
 		return errs.InField("alg", errs.Errorf(errs.BadRequest,
@@ -115,8 +116,8 @@ func (i *IssuerView) growth(next keySpec) int64 {
 	return max(0, more+99) / 100 * 100
 }
 
-const restartClients = "the issuer's OpenID clients must know its algorithm: restart those that read the algorithms in discovery only once, " +
-	"such as oauth2-proxy and go-oidc, or they will refuse its ID tokens"
+const restartClients = "restart OpenID clients that read the issuer's algorithms only at startup, " +
+	"such as oauth2-proxy and go-oidc, or they will reject its ID tokens"
 
 // warnOfNextAlg says what must be done before a pending version of another algorithm or size signs.
 func warnOfNextAlg(c *node.Call, issuer string) {
@@ -131,9 +132,11 @@ func warnOfNextAlg(c *node.Call, issuer string) {
 	switch {
 	case i.Outbound || now.alg == next.alg:
 	case now.alg == jose.RS256:
-		warn(" and signs with %s: verifiers with a list of algorithms must allow it by then, and some take only RS256, such as Microsoft Entra's federation", next.alg)
+		warn(" and signs with %s: verifiers that restrict algorithms must allow it by then, "+
+			"and some accept only RS256, such as Microsoft Entra's federation", next.alg)
 	default:
-		warn(" and signs with %s: verifiers with a list of algorithms must allow it by then, besides %s", next.alg, now.alg)
+		warn(" and signs with %s: verifiers that restrict algorithms must allow it by then, in addition to %s",
+			next.alg, now.alg)
 	}
 	if now.alg != next.alg && len(i.openIDClients) != 0 {
 		warn(", and by then %s", restartClients)
@@ -148,7 +151,8 @@ func (i *IssuerView) warnOfTakeover(c *node.Call, v, next *keystate.KeyVersion) 
 	if i.algOf(next) == i.algOf(v) {
 		return
 	}
-	text := fmt.Sprintf("version %d takes over at once and signs with %s, not %s: verifiers with a list of algorithms must allow it now", next.Number, i.algOf(next), i.algOf(v))
+	text := fmt.Sprintf("version %d takes over immediately and signs with %s, not %s: "+
+		"verifiers that restrict algorithms must allow it now", next.Number, i.algOf(next), i.algOf(v))
 	if v.Compromised == 0 {
 		text += fmt.Sprintf("; to stay with %s, cancel the rotation first", i.algOf(v))
 	}

@@ -107,7 +107,7 @@ const (
 // clients use that field to describe their end user's request.
 func NoteContext(a *gate.Admission, context map[string]string) error {
 	if len(context) > maxContext {
-		return errs.Errorf(errs.BadRequest, "context has %d members; at most %d are recorded", len(context), maxContext)
+		return errs.Errorf(errs.BadRequest, "context has %d fields, but the limit is %d", len(context), maxContext)
 	}
 	for name, value := range context {
 		switch {

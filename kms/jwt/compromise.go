@@ -114,7 +114,8 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	v := iv.byKID[kid]
 	if v == nil {
 		return nil, nil, errs.InField("kid", errs.Errorf(errs.BadRequest,
-			"the issuer %s has no version with the kid %s; a read of the issuer shows the kid of each version", name, gate.Scrub(kid)))
+			"the issuer %s has no version with the kid %s; list its versions with 'signet issuer read %[1]s'",
+			name, gate.Scrub(kid)))
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("state", string(v.State))
@@ -132,9 +133,10 @@ func warnOfCompromise(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) {
 		}
 		return
 	}
-	c.Warn("the partner accepts this key until you remove it there")
+	c.Warn("the third-party API keeps accepting this key until you remove it there")
 	if v.Number == iv.key.SignerNumber() {
-		c.Warn("no version takes over, and nothing is signed until you activate one that the partner has on record")
+		c.Warn("the issuer can't sign until you register another version with the third-party API and run 'signet " +
+			"issuer activate'")
 	}
 }
 

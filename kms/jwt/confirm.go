@@ -69,7 +69,8 @@ func (w *verifier) revokedSince(now *node.Call, i *IssuerView, claims *jose.Clai
 // has already used up a single-use token, the error is errs.OutcomeUnknown.
 func (w *verifier) noLongerActive() error {
 	if w.singleUse {
-		return errs.Errorf(errs.OutcomeUnknown, "the token was used up, but became inactive during the request; do not accept it")
+		return errs.Errorf(errs.OutcomeUnknown,
+			"the single-use token was consumed, but it became invalid during the request; do not accept it")
 	}
 	return errs.Errorf(errs.Busy, "a token became inactive during the request, so the response was withheld; try again")
 }

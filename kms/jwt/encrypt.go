@@ -129,7 +129,8 @@ func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if int64(len(out)) > limit {
-		return nil, notAllowed(&profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it is encrypted, and the profile allows %d", len(out), limit)}, nil)
+		return nil, notAllowed(&profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it "+
+			"is encrypted, but the profile allows only %d", len(out), limit)}, nil)
 	}
 	return []byte(out), nil
 }

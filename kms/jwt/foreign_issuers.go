@@ -89,7 +89,8 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 			keysError = keysErrorText(keys.Failure())
 			if old != nil && keys.Keys.Check(ctx, keysource.Server{URL: old.Rules.JWKSURL, CA: old.Rules.JWKSCA}) != nil {
 				return nil, errs.InField("jwks_url", errs.Errorf(errs.BadRequest,
-					"the new jwks_url or its CA yields no keys, so the old settings are still in use: %s", keysError))
+					"can't fetch keys with the new jwks_url and CA, so the old settings are still in use: %s",
+					keysError))
 			}
 			warnings = append(warnings, "no token is accepted until the keys can be fetched: "+keysError)
 		}
@@ -183,7 +184,8 @@ func (s *Service) DeleteForeign(ctx context.Context, c *node.Call, name string) 
 		a.Record.Issuer = name
 		switch {
 		case c.View.Issuer(name) != nil:
-			return nil, errs.Errorf(errs.BadRequest, "%s is no foreign issuer: delete it at jwt/issuers/%[1]s (signet issuer delete %[1]s)", name)
+			return nil, errs.Errorf(errs.BadRequest,
+				"%s isn't a foreign issuer; delete it at jwt/issuers/%[1]s (signet issuer delete %[1]s)", name)
 		case c.View.Foreign(name) == nil:
 			return nil, nil
 		}

@@ -53,7 +53,7 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 	case err != nil:
 		return refuse(cmp.Or(DescribeNonJWT(text), "it is not a well-formed signed JWT"))
 	case t.foreign.keyOf(t.claims.Issuer) == nil:
-		return refuse("it has another iss; revoke it at the issuer that it names")
+		return refuse("its iss belongs to another issuer; revoke it there")
 	case expiredEverywhere(r.c, t.claims.Expires.Unix()+1):
 		f.out.Expired = true
 		return nil
@@ -64,7 +64,8 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 		if t, _, err = r.s.signedAbroad(r.ctx, r.keyWait, r.c, t.foreign, text); err != nil {
 			return err
 		} else if t.claims == nil {
-			return refuse("none of its present keys has signed it; if it is one all the same, revoke it by 'jti' or 'sub'")
+			return refuse("its signature matches none of the issuer's current keys; if an older key signed it, " +
+				"revoke it by 'jti' or 'sub'")
 		}
 	}
 	f.setToken(r, &t)
@@ -74,7 +75,8 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 // warnOfForeignSubjects warns of a subject that was probably meant for another issuer.
 func (r *revoker) warnOfForeignSubjects() {
 	others := slices.DeleteFunc(r.c.View.ForeignTree.Values(nil), func(f *issuerstate.Foreign) bool { return f.Name == r.issuer.Name })
-	r.warnOfUsers("'sub' begins like the subjects of a foreign issuer, whose tokens stay active: revoke it under that issuer's name too", func(it *RevokeRequest) bool {
+	r.warnOfUsers("'sub' has a foreign issuer's subject prefix, but that issuer's tokens weren't revoked; "+
+		"repeat the request with the foreign issuer's name", func(it *RevokeRequest) bool {
 		return slices.ContainsFunc(others, func(f *issuerstate.Foreign) bool { return strings.HasPrefix(it.Subject, f.Rules.Prefix) })
 	})
 }

@@ -50,9 +50,10 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	switch {
 	case missing != nil:
 		return nil, errs.InField(missing[0],
-			errs.Errorf(errs.BadRequest, "missing: %s; a write replaces all settings of a foreign issuer", strings.Join(missing, ", ")))
+			errs.Errorf(errs.BadRequest, "required settings are missing: %s; "+
+				"a write replaces all settings of a foreign issuer, so send them all", strings.Join(missing, ", ")))
 	case slices.ContainsFunc(r.Algs, func(alg string) bool { return !slices.Contains(keysource.Algs(), jose.Alg(alg)) }):
-		return nil, errs.Invalid("algs", "must be a list of some of %v", keysource.Algs())
+		return nil, errs.Invalid("algs", "must contain only algorithms from %v", keysource.Algs())
 	case r.MaxTTL < 1 || r.MaxTTL > issuerstate.MaxForeignTTL || req.MaxTTL.Value%time.Second != 0:
 		return nil, errs.Invalid("max_ttl", "must be whole seconds, from 1 s to 31 days")
 	case r.Leeway < 0 || r.Leeway > jose.MaxLeeway || req.Leeway.Value%time.Second != 0:
@@ -103,7 +104,7 @@ func checkValues(field, part string, values []string, most int) error {
 		case text == "" || len(text) > maxForeignText:
 			return bad("has a value that is empty or longer than %d bytes", maxForeignText)
 		case gate.LooksSecret(text):
-			return bad("looks like a token or a share, and the settings are shown in clear")
+			return bad("looks like a token or a share, and the settings are shown in plaintext")
 		case padded(text) || profile.HasHiddenText(text):
 			return bad("has white space around a value or an invisible character in it, and values are compared exactly")
 		}
@@ -120,7 +121,8 @@ func subjectPrefix(form string) (string, error) {
 		strings.ContainsFunc(prefix, func(r rune) bool { return r <= ' ' || r > '~' || r == '{' || r == '}' }):
 		return "", errs.Invalid("subject", "must be like corp:{{sub}}: up to %d visible ASCII characters that end with ':', '|' or '/', and then {{sub}}", maxForeignPrefix)
 	case strings.HasPrefix(prefix, "token:"): // see anonymousClient
-		return "", errs.Invalid("subject", "must not begin with token:, as the client_id of Signet's callers without an application does")
+		return "", errs.Invalid("subject", "must not begin with token:, which is reserved for the client_id of "+
+			"Signet callers that have no application")
 	}
 	return prefix, nil
 }
@@ -128,14 +130,17 @@ func subjectPrefix(form string) (string, error) {
 // foreignWarnings returns the warnings about settings that were just written.
 func foreignWarnings(c *node.Call, r *issuerstate.ForeignRules) (warnings []string) {
 	if r.Claims == nil {
-		warnings = append(warnings, "without a rule in 'claims', the issuer's ID tokens pass for access tokens if they have one of these audiences; add one (--claim)")
+		warnings = append(warnings, "without a rule in 'claims', the issuer's ID tokens are accepted as access "+
+			"tokens if they have one of these audiences; add a rule with --claim")
 	}
 	if names := profilesThatSign(c, r.Prefix); names != nil {
 		if len(names) > 3 {
 			names = append(names[:3], "others")
 		}
-		warnings = append(warnings, fmt.Sprintf("these profiles can sign a sub that begins with %s too: %s; behind a gateway that serves both issuers, "+
-			"the two users are one: give the profiles a subject pattern such as ^user:, and this issuer another beginning", r.Prefix, strings.Join(names, ", ")))
+		warnings = append(warnings, fmt.Sprintf("these profiles can also sign a sub that begins with %s: %s; "+
+			"a gateway that accepts both issuers could confuse their users, "+
+			"so give the profiles a subject pattern such as ^user:, and give this issuer a different prefix",
+			r.Prefix, strings.Join(names, ", ")))
 	}
 	return warnings
 }

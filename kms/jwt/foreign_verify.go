@@ -62,22 +62,25 @@ func (w *verifier) foreignUnchanged(now *node.Call) error {
 	case now.View.Foreign(f.Name) == f.Foreign:
 		return nil
 	case w.singleUse && w.active != nil:
-		return errs.Errorf(errs.OutcomeUnknown, "the token was used up, but the foreign issuer %s changed during the request; do not accept it", f.Name)
+		return errs.Errorf(errs.OutcomeUnknown, "the single-use token was consumed, "+
+			"but the foreign issuer %s changed during the request; do not accept it", f.Name)
 	}
 	return errs.ChangedMeanwhile("foreign issuer", w.issuer.Name)
 }
 
 func checkOpen(f *issuerstate.Foreign) error {
 	if f.Closed {
-		return errs.Errorf(errs.BadRequest, "a restore has closed the foreign issuer %s: check its settings, and write them again to open it", f.Name)
+		return errs.Errorf(errs.BadRequest, "the foreign issuer %s was disabled by a restore; check its settings, "+
+			"and enable it by writing them again with 'signet issuer foreign write'", f.Name)
 	}
 	return nil
 }
 
 // onlyForeign returns the error of an operation that a foreign issuer does not have.
 func onlyForeign(base *errs.Error, name string) error {
-	return errs.InField("issuer", errs.Errorf(base, "%s is a foreign issuer, which has no key, profiles or clients here: "+
-		"only jwt/verify, jwt/authorize and jwt/revoke take its name, and its settings are at %s%[1]s", name, foreignPath))
+	return errs.InField("issuer", errs.Errorf(base, "%s is a foreign issuer, which has no key, profiles, "+
+		"or clients in Signet; you can use it only with jwt/verify, jwt/authorize, and jwt/revoke, "+
+		"and read its settings at %s%[1]s", name, foreignPath))
 }
 
 // signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if none of
@@ -101,8 +104,8 @@ func (s *Service) signedAbroad(
 	case errors.Is(err, keysource.ErrUnknownKey):
 		return t, jose.ReasonUnknownKey, nil
 	case err != nil: // the cause may describe the node's network, so only a read of the issuer shows it
-		return t, "", errs.Errorf(errs.IssuerUnavailable, "this node lacks the token's key and cannot fetch the keys of the foreign issuer %s, "+
-			"so the token was not judged; try again, and see keys_error at %s%[1]s", f.Name, foreignPath)
+		return t, "", errs.Errorf(errs.IssuerUnavailable, "can't verify the token because this node cannot fetch "+
+			"the keys of the foreign issuer %s; try again, and check keys_error at %s%[1]s", f.Name, foreignPath)
 	}
 	if t.claims, err = parseForeignClaims(t.token.Payload); err != nil {
 		return t, jose.ReasonMalformed, nil
@@ -201,7 +204,8 @@ func (t *checkedToken) misfit(now int64) string {
 	case claims.Expires.Unix()-begins > rules.MaxTTL:
 		return "the token's lifetime is longer than the foreign issuer's max_ttl"
 	case claims.KeyThumbprint() == "" && t.hasConfirmation():
-		return "the token's cnf binds it to something else than a DPoP key, such as a certificate, which Signet cannot check"
+		return "the token's cnf binds it to something other than a DPoP key, such as a certificate, " +
+			"which Signet cannot check"
 	case max(len(claims.JTI), len(rules.Prefix)+len(claims.Subject)) > MaxRevokedName:
 		return fmt.Sprintf("the token's jti or subject is longer than %d bytes, so it could not be revoked", MaxRevokedName)
 	}
@@ -236,7 +240,8 @@ func explainForeignKey(t *checkedToken) string {
 	case !keysource.Lists(t.foreign.Rules.Algs, string(t.token.Header.Alg)):
 		return "the token's alg is not one of the foreign issuer's algs"
 	case t.reason == jose.ReasonUnknownKey:
-		return "the foreign issuer publishes no key for the token's kid and alg; this node asks it again at most once in 30 s"
+		return "the foreign issuer publishes no key for the token's kid and alg; " +
+			"this node fetches its keys at most once every 30 seconds"
 	}
 	return badSignatureHint
 }

@@ -28,7 +28,7 @@ func DescribeNonJWT(text string) string {
 	case credential.IsGrantToken(text):
 		return "this is a refresh token or an authorization code, not a JWT: exchange it at the token endpoint for an access token"
 	case accessCredential.MatchString(text):
-		return "this is a token or a secret id for Signet's own API, not a JWT: look it up or revoke it below auth/"
+		return "this is a token or a secret ID for Signet's own API, not a JWT: look it up or revoke it under auth/"
 	case labelled && (strings.EqualFold(scheme, "Bearer") || strings.EqualFold(scheme, "Authorization:")):
 		return "the token has 'Bearer ' in front: send only what follows it"
 	case !strings.Contains(text, "eyJ") && !opaqueToken.MatchString(text):
@@ -61,13 +61,14 @@ func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
 	case t.reason == jose.ReasonBadProof:
 		warning = boundHint
 	case t.reason == jose.ReasonWrongIssuer:
-		of("the token's iss is not the issuer's URL", profile.NearMiss(t.claims.Issuer, []string{w.issuer.URL}))
+		of("the token's iss doesn't match the issuer's URL", profile.NearMiss(t.claims.Issuer, []string{w.issuer.URL}))
 	case t.reason == jose.ReasonWrongAudience && t.foreign != nil && len(t.claims.Audience) == 0:
 		warning = t.noAudienceHint()
 	case t.reason == jose.ReasonWrongAudience:
-		of("the required audience is not the token's", profile.NearMiss(w.required.Audience, t.claims.Audience))
+		of("the token doesn't have the required audience", profile.NearMiss(w.required.Audience, t.claims.Audience))
 	case t.reason == jose.ReasonInsufficientScope:
-		of("the required scope is not the token's", profile.ScopeHint(w.required.Scope, strings.Fields(t.claims.Scope)))
+		of("the token doesn't have the required scope",
+			profile.ScopeHint(w.required.Scope, strings.Fields(t.claims.Scope)))
 	case t.reason == jose.ReasonWrongType && t.isIDToken():
 		warning = idTokenHint
 	case t.reason == jose.ReasonWrongType && w.typeMatches(t.token.Header.Typ):
@@ -98,9 +99,11 @@ func (i *IssuerView) noSigningKey(c *node.Call) error {
 		remedy = "the signing version is suspended; reactivate it with 'signet issuer state'" + otherwise +
 			"; if it has leaked, run 'signet issuer compromise'"
 	case i.pending != nil:
-		remedy = "the next one " + i.whenActive()
+		remedy = "the next version " + i.whenActive()
 	case i.Outbound:
-		remedy = "activate one that the partner has on record with 'signet issuer activate', or rotate its key for a new one"
+		remedy = "register a version with the third-party API and run 'signet issuer activate', " +
+			"or rotate the key to get a new version"
 	}
-	return errs.Errorf(errs.NoSigningKey, "no version of the key of the issuer %s is active: %s", i.Name, remedy)
+	return errs.Errorf(errs.NoSigningKey, "the issuer %s can't sign because it has no active key version: %s",
+		i.Name, remedy)
 }

@@ -47,7 +47,8 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		return nil, 0, errs.InField("import", err)
 	}
 	if i.Certificate.Value != "" && !outbound {
-		return nil, 0, errs.InField("import", errs.Invalid("certificate", "is for outbound issuers; an ordinary one publishes its keys without certificates"))
+		return nil, 0, errs.InField("import", errs.Invalid("certificate",
+			"is only for outbound issuers; other issuers publish their keys without certificates"))
 	}
 	v, size, err := s.transit.ImportVersion(ctx, c, a, at, spec.typ, spec.alg.MinKeySize(), i)
 	switch {
@@ -75,8 +76,8 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 // keyring's refusal says what the key is.
 func fittingAlg(refusal error) string {
 	for kind, alg := range map[string]string{"an RSA key": "RS256", "P-256": "ES256", "P-384": "ES384", "P-521": "ES512", "an ed25519 key": "EdDSA"} {
-		if strings.Contains(refusal.Error(), kind+", and type is") {
-			return "; name an 'alg' that fits the key, such as with --alg " + alg
+		if strings.Contains(refusal.Error(), kind+", but the requested type is") {
+			return "; set 'alg' to match the key, for example with --alg " + alg
 		}
 	}
 	return ""

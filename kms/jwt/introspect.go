@@ -95,7 +95,8 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		case f.Unwrap:
 			response = []byte(t.unwrap(a))
 		case t.opaque && i.isHolder(c, t.claims):
-			c.Warn("a client does not see the claims of its own opaque token, unless its application has the metadata " + AudienceMetadata)
+			c.Warn("a client can't see the claims of its own opaque token unless its application has " +
+				"the metadata key " + AudienceMetadata)
 			response = encodeDocument(&wire.Introspection{Active: true, TokenType: tokenType(t.claims), ClientID: t.claims.ClientID, Scope: t.claims.Scope, Expires: t.claims.Expires.Unix()})
 		default:
 			response = introspection(t.claims)

@@ -113,7 +113,8 @@ func missingIssuer(v *replica.View, name string) error {
 		return onlyForeign(errs.IssuerNotFound, name)
 	}
 	if wasLost(v, name) {
-		return errs.Errorf(errs.IssuerNotFound, "there is no issuer %s; it was lost when the cluster was rebuilt, and a later backup brings it back unless another takes its name or URL", name)
+		return errs.Errorf(errs.IssuerNotFound, "there is no issuer %s because it was lost in disaster recovery; "+
+			"to get it back, restore a later backup before you reuse its name or URL", name)
 	}
 	return errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name))
 }

@@ -22,7 +22,7 @@ const (
 	issuerMount = "transit" // the mount that holds issuer keys
 	maxIssuers  = 1000
 
-	outboundHint = "; for tokens whose iss a partner dictates, create an outbound issuer ('outbound': true)"
+	outboundHint = "; if a third-party API specifies the iss, create an outbound issuer ('outbound': true)"
 )
 
 // writtenIssuer returns the description of an issuer that this request has just written.
@@ -121,12 +121,15 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		return nil, errs.InField("name", errs.Errorf(errs.BadRequest,
 			"the issuer's name looks like a token or a share, and issuer names are public"))
 	case r.Issuer.Value == "" && !outbound:
-		return nil, errs.Invalid("issuer", "is missing: the URL that tokens name as their iss, such as https://%s.example"+outboundHint, name)
+		return nil, errs.Invalid("issuer",
+			"is missing; set it to the URL for the tokens' iss claim, such as https://%s.example"+outboundHint, name)
 	case c.View.Key(mount, name) != nil:
 		return nil, errs.InField("name", errs.Errorf(errs.BadRequest,
 			"a transit key named %s exists, and an issuer needs that name for its own key; choose another name", name))
 	case c.View.IssuerCount() >= maxIssuers:
-		return nil, errs.Errorf(errs.BadRequest, "there are %d issuers already, deleted ones included; that is the limit", maxIssuers)
+		return nil, errs.Errorf(errs.BadRequest,
+			"can't create the issuer because the limit of %d issuers, including deleted ones, has been reached",
+			maxIssuers)
 	}
 	switch {
 	case outbound:
@@ -210,21 +213,25 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 // checkFixedFields refuses a request that would change what only a new issuer or a rotation can.
 func checkFixedFields(r *wire.IssuerRequest, i *IssuerView) error {
 	if r.Outbound.Set && r.Outbound.Value != i.Outbound {
-		return errs.Invalid("outbound", "cannot be changed, and the issuer %s has %t; create another issuer", i.Name, i.Outbound)
+		return errs.Invalid("outbound", "cannot be changed (for the issuer %s, it is %t); create another issuer",
+			i.Name, i.Outbound)
 	}
 	alg, keyType := i.CurrentAlg(), r.KeyType.Value
 	if named, _, err := keyTypeFor(alg, keyType); err == nil && keyType != "" {
 		keyType = string(named) // an ML-DSA type has several spellings
 	}
-	create, rotate := "create another issuer", "a rotation can give the next version another: jwt/rotate/"+i.Name+" (signet issuer rotate)"
+	create, rotate := "create another issuer",
+		"to change it for the next version, use jwt/rotate/"+i.Name+" (signet issuer rotate)"
 	if i.Outbound {
-		create = "a version can have its own: jwt/issuers/" + i.Name + "/versions/N (signet issuer set-version --iss)"
+		create = "to change it for one version, use jwt/issuers/" + i.Name + "/versions/N (signet issuer " +
+			"set-version --iss)"
 	}
 	for _, f := range []struct{ name, is, requested, remedy string }{
 		{"issuer", i.URL, r.Issuer.Value, create}, {"alg", string(alg), r.Alg.Value, rotate}, {"key_type", string(i.current().Type), keyType, rotate},
 	} {
 		if f.requested != "" && f.requested != f.is {
-			return errs.Invalid(f.name, "cannot be changed, and the issuer %s has %s; %s", i.Name, cmp.Or(f.is, "none"), f.remedy)
+			return errs.Invalid(f.name, "cannot be changed (for the issuer %s, it is %s); %s",
+				i.Name, cmp.Or(f.is, "none"), f.remedy)
 		}
 	}
 	return nil

@@ -59,7 +59,7 @@ func requestedVersion(r *wire.VersionStateRequest, iv *IssuerView) (*keystate.Ke
 		return nil, errs.InField("kid", errs.Errorf(errs.BadRequest,
 			"the issuer %s has no version with the kid %s", iv.Name, gate.Scrub(r.KID.Value)))
 	case r.Version.Value <= 0:
-		return nil, errs.Errorf(errs.BadRequest, "'kid' or 'version' is missing, or the version is not positive")
+		return nil, errs.Errorf(errs.BadRequest, "specify a 'kid', or a 'version' of 1 or higher")
 	}
 	return iv.version(r.Version.Value)
 }

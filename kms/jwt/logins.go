@@ -26,9 +26,11 @@ func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
 	hash, err := hex.DecodeString(it.Family)
 	switch {
 	case (it.SID == "") == (it.Family == ""):
-		return errs.Errorf(errs.BadRequest, "give a value for either 'sid' or 'family' to end one login, or omit both to end all")
+		return errs.Errorf(errs.BadRequest, "set exactly one of 'sid' and 'family' to revoke one login, "+
+			"or omit both to revoke all of the user's logins")
 	case it.Subject == "" || it.Token != "" || it.JTI != "" || it.Expires != 0 || it.IssuedBefore != 0:
-		return errs.Errorf(errs.BadRequest, "'sid' and 'family' go with 'sub', and optionally 'client_id', and with nothing else")
+		return errs.Errorf(errs.BadRequest,
+			"'sid' and 'family' require 'sub', and can't be combined with any other field except 'client_id'")
 	case it.Family != "" && (err != nil || len(hash) != len(grant.FamilyHash{})):
 		return errs.Errorf(errs.BadRequest, "'family' must be 16 hexadecimal digits, as jwt/grants lists it (signet grant list)")
 	case max(len(it.Subject), len(it.ClientID)) > MaxRevokedName || len(it.SID) > grant.MaxSID:
@@ -55,11 +57,12 @@ func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
 	f.audited.Claims = r.s.AuditSubject(gate.HashClaim, i, it.Subject)
 	if entries == nil {
 		f.out.Expired = true
-		text := "nothing was revoked: the user has no such login, or it has ended"
+		text := "nothing was revoked: the user has no such login, or it has already expired or been revoked"
 		if c.Replayed { // the first request may have ended it
-			text = "this repeats an earlier request, and the user has no such login now"
+			text = "this request is a retry, and the user has no such login anymore"
 		} else if withoutSID {
-			text += "; some logins have no sid on record, so end them by the 'family' that jwt/grants lists (signet grant list)"
+			text += "; some logins have no sid, so revoke them by the 'family' that jwt/grants lists " +
+				"(signet grant list)"
 		}
 		c.Warn(text)
 		return nil

@@ -16,7 +16,8 @@ import (
 // checkOpaqueLen refuses a JWT of n bytes whose opaque form would exceed the profile's limit.
 func (w *Minter) checkOpaqueLen(n int) error {
 	if size, limit := int64(credential.OpaqueLen(n)), w.rules.MaxTokenBytes(); size > limit {
-		return &profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long in its opaque form, and the profile allows %d", size, limit)}
+		return &profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long in its opaque form, "+
+			"but the profile allows only %d", size, limit)}
 	}
 	return nil
 }

@@ -31,13 +31,14 @@ func (i *IssuerView) WhyNoIDTokens(name string) string {
 	case err != nil || i.Outbound || !slices.Contains(rules.Scopes(), profile.OpenID):
 		return ""
 	case i.CurrentAlg().Symmetric():
-		return "the issuer signs with a shared secret, with which clients cannot verify them"
+		return "the issuer signs with a shared secret, so clients couldn't verify them"
 	case rules.Encryption() != nil && rules.Encryption().TransitKey == "":
 		return "the profile encrypts its tokens to an outside recipient, so UserInfo cannot read them"
 	case !i.HasEndpoints():
 		return "the issuer's iss is not an https URL"
 	case !i.profiles[name].OpenID:
-		return "the profile was written before all nodes could make them; once they can, write it again"
+		return "the profile was saved before all nodes supported ID tokens; upgrade all nodes, " +
+			"and then write it again"
 	}
 	return ""
 }
@@ -64,9 +65,10 @@ func warnOfOpenID(c *node.Call, issuer, name string) {
 		return
 	}
 	if why := i.WhyNoIDTokens(name); why != "" {
-		c.Warn("the scope openid gives no ID tokens: " + why)
+		c.Warn("no ID tokens are issued for the openid scope: " + why)
 	} else if alg := i.CurrentAlg(); i.MakesIDTokens(name) && alg != jose.RS256 {
-		c.Warnf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg' (signet issuer rotate %[2]s --alg RS256)", alg, issuer)
+		c.Warnf("ID tokens are signed with %s, but some relying parties accept only RS256 by default; to switch, "+
+			"send 'alg' to jwt/rotate/%s (signet issuer rotate %[2]s --alg RS256)", alg, issuer)
 	}
 	var clients []string // those that get ID tokens under this profile
 	for _, k := range c.View.Grants.Clients(issuer) {
@@ -117,7 +119,9 @@ func (i *IssuerView) warnOfSharedAudience(c *node.Call, concerns func(lister, cl
 func (i *IssuerView) warnOfLostAudience(c *node.Call, clients string) {
 	for _, name := range slices.Sorted(maps.Keys(i.profiles)) {
 		if rules, err := i.Rules(name); err == nil && len(rules.Audiences()) == 0 && c.Caller.Allow("jwt/issuers/"+i.Name+"/profiles/"+name, policy.Read) {
-			c.Warnf("profiles that allow any audience, such as %s, refuse %s in aud, because an OpenID client would take such a token for an ID token; a profile may list a client in its audience", name, clients)
+			c.Warnf("profiles that allow any audience, such as %s, reject %s in aud, "+
+				"because an OpenID client could mistake such a token for an ID token; to allow a client, "+
+				"list it in the profile's audience", name, clients)
 			return
 		}
 	}
@@ -143,7 +147,8 @@ func (w *Minter) CheckIDToken(a *gate.Admission, q *profile.Request, at int64, n
 		return err
 	}
 	if size := w.idHeader().CompactLen(len(claims), w.sig); int64(size) > int64(w.rules.MaxTokenBytes()) {
-		return RefuseClaim(a, &profile.ClaimError{Claim: "nonce", Why: fmt.Sprintf("would make the ID token %d bytes long, and the profile allows %d", size, w.rules.MaxTokenBytes())})
+		return RefuseClaim(a, &profile.ClaimError{Claim: "nonce", Why: fmt.Sprintf("would make the ID token %d "+
+			"bytes long, but the profile allows only %d", size, w.rules.MaxTokenBytes())})
 	}
 	return nil
 }

@@ -67,7 +67,8 @@ func (w *Minter) MistypedClaims(q *profile.Request, at int64) (warnings []string
 		if want == "a string" {
 			form = "=TEXT"
 		}
-		warnings = append(warnings, fmt.Sprintf("the claim %s is %s, and OpenID Connect wants %s: relying parties may misread or refuse it (with the CLI, write %[1]s%[4]s)",
+		warnings = append(warnings, fmt.Sprintf("the claim %s is %s, but OpenID Connect requires %s: "+
+			"relying parties may misread or reject it (with the CLI, write %[1]s%[4]s)",
 			name, jsonType(value), want, form))
 	}
 	return warnings

@@ -47,13 +47,15 @@ func (s *Service) Activate(ctx context.Context, c *node.Call, name string, req w
 		v := i.pending
 		switch {
 		case !i.Outbound:
-			return nil, errs.Errorf(errs.BadRequest, "only an outbound issuer's versions are activated by hand; those of %s sign when their lead time is over, so that verifiers know them", name)
+			return nil, errs.Errorf(errs.BadRequest, "%s isn't an outbound issuer, "+
+				"so you can't activate its versions manually; each becomes active when its lead time ends", name)
 		case req.Version.Set:
 			if v, err = i.version(req.Version.Value); err != nil {
 				return nil, err
 			}
 		case v == nil:
-			return nil, errs.Errorf(errs.BadTransition, "no version of the issuer %s waits; rotate its key for a new one, or name an earlier one in 'version' (--version)", name)
+			return nil, errs.Errorf(errs.BadTransition, "the issuer %s has no pending version to activate; "+
+				"rotate its key, or choose an earlier version with 'version' (--version)", name)
 		}
 		a.Record.KeyVersion, a.Record.KID, a.Record.Alg = v.Number, v.TokenKID(), i.AlgOf(v)
 		a.Note("former_version", fmt.Sprint(i.key.SignerNumber()))
@@ -92,7 +94,9 @@ func (i *IssuerView) checkActivation(c *node.Call, v *keystate.KeyVersion) error
 		}
 	}
 	if lacks != nil {
-		c.Warn(fmt.Sprintf("version %d has no %s of its own, unlike version %d: set what the partner has on record (signet issuer set-version), or activate version %[3]d again",
+		c.Warn(fmt.Sprintf("version %d has no %s of its own, unlike version %d; "+
+			"set the values that you registered with the third-party API (signet issuer set-version), "+
+			"or activate version %[3]d again",
 			v.Number, strings.Join(lacks, " and no "), now.Number))
 	}
 	return nil
@@ -122,7 +126,8 @@ func findVersion(c *node.Call, name, number string) (*IssuerView, *keystate.KeyV
 	}
 	n, err := strconv.ParseUint(number, 10, 32)
 	if err != nil || number[0] == '0' { // one spelling, for policies
-		return nil, nil, errs.Errorf(errs.BadRequest, "the version in the path must be a positive number; a read of the issuer lists them")
+		return nil, nil, errs.Errorf(errs.BadRequest,
+			"the version in the path must be a positive number; list the versions with 'signet issuer read'")
 	}
 	v, err := i.version(int64(n))
 	if err != nil {
@@ -192,9 +197,11 @@ func (s *Service) WriteVersion(ctx context.Context, c *node.Call, name, number s
 func checkRegistration(c *node.Call, i *IssuerView, v *keystate.KeyVersion, r *wire.IssuerVersionRequest) error {
 	switch {
 	case !i.Outbound:
-		return errs.Errorf(errs.BadRequest, "only the versions of outbound issuers can get another kid, iss or certificate; verifiers have cached those of %s", i.Name)
+		return errs.Errorf(errs.BadRequest, "can't change a version's kid, iss, "+
+			"or certificate because %s isn't an outbound issuer, and verifiers have cached its keys", i.Name)
 	case !v.Amendable():
-		return errs.Errorf(errs.VersionState, "version %d of the issuer %s is %s", v.Number, i.Name, v.State)
+		return errs.Errorf(errs.VersionState, "can't change version %d of the issuer %s because it is %s",
+			v.Number, i.Name, v.State)
 	case r.Certificate.Set && r.SelfSign != nil:
 		return errs.Errorf(errs.BadRequest, "send one of 'certificate' and 'self_sign', not both")
 	case r.Certificate.Set && r.Certificate.Value == "":
@@ -223,9 +230,11 @@ func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersi
 	public, err := x509.ParsePKIXPublicKey(v.Public)
 	switch {
 	case err != nil:
-		return "", errs.Invalid("self_sign", "needs an RSA, ECDSA or Ed25519 key, and version %d is of type %s", v.Number, v.Type)
+		return "", errs.Invalid("self_sign", "needs an RSA, ECDSA or Ed25519 key, but version %d is of type %s",
+			v.Number, v.Type)
 	case v.State != keystate.Pending && v.State != keystate.Active:
-		return "", errs.Errorf(errs.VersionState, "version %d of the issuer %s is %s, and signs nothing", v.Number, v.Name, v.State)
+		return "", errs.Errorf(errs.VersionState,
+			"version %d of the issuer %s can't sign a certificate because it is %s", v.Number, v.Name, v.State)
 	case utf8.RuneCountInString(name) > maxCommonName || strings.ContainsFunc(name, unicode.IsControl) || gate.LooksSecret(name):
 		return "", errs.Invalid("self_sign.common_name", "must be at most %d characters, without control characters, and must not look like a secret", maxCommonName)
 	case ttl < time.Hour || ttl > maxPeriod:
@@ -260,5 +269,5 @@ func (s *certificateSigner) SignMessage(_ io.Reader, message []byte, opts crypto
 }
 
 func (*certificateSigner) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
-	return nil, errors.New("an issuer's key signs no bare digest")
+	return nil, errors.New("an issuer's key can't sign a precomputed digest")
 }

@@ -44,8 +44,10 @@ func (i *IssuerView) whyNoHeader(rules *profile.Rules) string {
 	if member == "" || i.signer == nil || len(i.signer.Certificates) != 0 {
 		return ""
 	}
-	return fmt.Sprintf("the profile takes the header's %s from a certificate, and version %d of the issuer %s has none; "+
-		"give it the one that the partner has on record: signet issuer set-version %[3]s --version %[2]d --certificate FILE, or --self-sign for a new one", member, i.signer.Number, i.Name)
+	return fmt.Sprintf("the profile takes the header's %s from a certificate, "+
+		"and version %d of the issuer %s has none; add the certificate that you registered with the third-party "+
+		"API: signet issuer set-version %[3]s --version %[2]d --certificate FILE, or --self-sign for a new one",
+		member, i.signer.Number, i.Name)
 }
 
 // warnOfHeader warns the writer of a profile that cannot sign yet.

@@ -216,7 +216,7 @@ func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*
 	p.FillDefaults(rules)
 	canonical, err := p.Canonical()
 	if err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "the profile is not JSON in UTF-8")
+		return nil, errs.Errorf(errs.BadRequest, "the profile must be valid JSON in UTF-8")
 	}
 	if len(canonical) > maxProfile {
 		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are allowed", len(canonical), maxProfile)
@@ -327,7 +327,8 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 		return &issuerstate.DeleteProfile{Issuer: issuer, Name: name}, nil
 	})
 	if err == nil && inUse { // minor, so that the status stays 204
-		c.WarnMinor("an OAuth client still names the profile: its logins under it cannot refresh, unless the profile is written again")
+		c.WarnMinor("an OAuth client still uses the deleted profile, " +
+			"so logins with that profile can't refresh their tokens until you recreate it")
 	}
 	return err
 }

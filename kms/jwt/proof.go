@@ -87,13 +87,16 @@ func matchHolder(c *node.Call, thumbprint string, p *Proof) error {
 	case thumbprint == "" && p == nil:
 		return nil
 	case thumbprint == "":
-		return errs.Rephrase(errs.InvalidDPoPProof, "the token is bound to no key: send it as Bearer")
+		return errs.Rephrase(errs.InvalidDPoPProof,
+			"the token isn't bound to a DPoP key; send it with the Bearer scheme")
 	case p == nil:
-		return errs.Rephrase(errs.InvalidDPoPProof, "the token is bound to a key: send it with the scheme DPoP, and a proof")
+		return errs.Rephrase(errs.InvalidDPoPProof,
+			"the token is bound to a key; send it with the DPoP scheme and a proof")
 	}
 	shown, err := p.Check(c)
 	if err == nil && shown != thumbprint {
-		return errs.Rephrase(errs.InvalidDPoPProof, "the proof is of another key than the token is bound to")
+		return errs.Rephrase(errs.InvalidDPoPProof,
+			"the DPoP proof isn't signed by the key that the token is bound to")
 	}
 	return err
 }

@@ -141,7 +141,9 @@ func (r *revoker) command(ctx context.Context, a *gate.Admission, issuer string)
 		}
 	}
 	if len(cmd.Entries) > issuerstate.MaxRevocations {
-		return nil, errs.Errorf(errs.BadRequest, "the request makes %d revocations, one for each login, or for each iss of a foreign issuer, and at most %d are allowed: split it", len(cmd.Entries), issuerstate.MaxRevocations)
+		return nil, errs.Errorf(errs.BadRequest, "the request needs %d revocations (one for each login, "+
+			"or for each iss of a foreign issuer), but the limit is %d; split it into smaller requests",
+			len(cmd.Entries), issuerstate.MaxRevocations)
 	}
 	r.record(a)
 	warnOfClients(r.c, r.named)
@@ -236,7 +238,8 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	case it.Token != "":
 		return f.findToken(r, u, it.Token)
 	case gate.LooksSecret(it.JTI):
-		return errs.Errorf(errs.BadRequest, "'jti' looks like a token: send a token as 'token', and replace it if it was a credential")
+		return errs.Errorf(errs.BadRequest, "'jti' looks like a whole token; send tokens as 'token', "+
+			"and if you pasted a credential by mistake, replace that credential")
 	case it.JTI != "":
 		f.findJTI(r, it)
 	case it.Subject != "":

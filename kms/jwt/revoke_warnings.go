@@ -37,7 +37,8 @@ func (r *revoker) warnOfItems() {
 		r.c.Warn("a jti, sub or client_id has an invisible character: only tokens that match it exactly are revoked")
 	}
 	if r.anyName(isToken) {
-		r.c.Warn("a jti, sub or client_id holds a whole token, which is not revoked that way: send it as 'token'")
+		r.c.Warn("a jti, sub, or client_id contains a whole token, which wasn't revoked; to revoke it, " +
+			"send it as 'token'")
 	}
 	if slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return it.Expires > 100*nowSeconds(r.c) }) {
 		r.c.Warn("'exp' seems to be in milliseconds, not seconds, and is ignored: the revocation is kept for the issuer's longest token lifetime")
@@ -49,7 +50,8 @@ func (r *revoker) warnOfItems() {
 	}) {
 		profiles = nil
 	}
-	r.warnOfUsers("'sub' matches the subject pattern of no profile of the issuer: check its spelling; it is revoked anyway", func(it *RevokeRequest) bool {
+	r.warnOfUsers("'sub' was revoked, but it doesn't match the subject pattern of any of the issuer's profiles; "+
+		"check its spelling", func(it *RevokeRequest) bool {
 		return r.issuer.RefusesSubject(profiles, it.Subject)
 	})
 	if !r.c.Caller.Allow("jwt/grants/"+r.issuer.Name, policy.Update) {

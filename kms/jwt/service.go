@@ -104,7 +104,8 @@ func (s *Service) openIssuer(c *node.Call, a *gate.Admission, name string, actio
 func checkBatch(items int, batch bool) error {
 	switch {
 	case items > transit.MaxBatch:
-		return errs.Errorf(errs.BadRequest, "batch_input holds %d items; at most %d are allowed per request", items, transit.MaxBatch)
+		return errs.Errorf(errs.BadRequest, "batch_input has %d items; at most %d are allowed per request",
+			items, transit.MaxBatch)
 	case batch && items == 0:
 		return errs.Errorf(errs.BadRequest, "missing batch input to process")
 	}

@@ -66,7 +66,8 @@ func keyTypeFor(alg jose.Alg, requested string) (typ keystate.KeyType, size int,
 	}
 	if keyring.CheckAlg(typ, alg) != nil {
 		return "", 0, errs.InField("key_type", errs.Errorf(errs.UnknownKeyType,
-			"'key_type' %s does not fit the alg %s; omit it, or for RSA use rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(requested), alg))
+			"'key_type' %s does not match the alg %s; omit it, or for RSA use rsa-2048, rsa-3072 or rsa-4096",
+			stateerr.Quote(requested), alg))
 	}
 	return typ, alg.MinKeySize(), nil // for HMAC, the key size is the hash function's output size (RFC 7518, section 3.2)
 }
@@ -128,11 +129,13 @@ func (s *issuerSettings) check() error {
 	case !between(s.leeway, 0, maxLeeway):
 		return errs.Invalid("leeway", "must be 0 to 60 s, not %s", clock.Seconds(s.leeway))
 	case s.lead < 2*s.maxAge:
-		return errs.Invalid("rotation.lead_time", "must be at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs; set a longer lead time too", 2*s.maxAge, clock.Seconds(s.lead))
+		return errs.Invalid("rotation.lead_time", "must be at least twice jwks_max_age (%d s) so that verifiers can "+
+			"fetch a key before it signs, but it is %s; set a longer lead time", 2*s.maxAge, clock.Seconds(s.lead))
 	case !between(s.lead, 0, transit.MaxLeadTime):
 		return errs.Invalid("rotation.lead_time", "must be at most 90 days, not %s", clock.Seconds(s.lead))
 	case s.period != 0 && s.period < s.lead+s.maxAge:
-		return errs.Invalid("rotation.period", "must be 0 (never) or at least lead_time plus jwks_max_age, %d s, not %s: one rotation must end before the next begins", s.lead+s.maxAge, clock.Seconds(s.period))
+		return errs.Invalid("rotation.period", "must be 0 (never) or at least lead_time plus jwks_max_age (%d s) so "+
+			"that rotations don't overlap, but it is %s", s.lead+s.maxAge, clock.Seconds(s.period))
 	case !between(s.period, 0, maxPeriod):
 		return errs.Invalid("rotation.period", "must be at most 10 years, not %s", clock.Seconds(s.period))
 	}
@@ -149,11 +152,12 @@ func (s *issuerSettings) checkOutbound() error {
 	switch urls := s.urls(); {
 	case s.period != 0:
 		return errs.InField("rotation.period", errs.Errorf(errs.BadRequest,
-			"an outbound issuer has no 'rotation.period': each version must be registered with the partner before an operator activates it"))
+			"an outbound issuer can't have a 'rotation.period', "+
+				"because you must register each version with the third-party API before you activate it"))
 	case len(urls) != 0:
 		field := urls[0][0]
 		return errs.InField(field, errs.Errorf(errs.BadRequest,
-			"an outbound issuer has no '%s': it publishes no documents", field))
+			"an outbound issuer can't have '%s', because it publishes no discovery document or JWKS", field))
 	}
 	return nil
 }

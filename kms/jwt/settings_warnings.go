@@ -35,9 +35,12 @@ func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created
 	switch {
 	case !created:
 	case endpointURL.MatchString(i.Issuer):
-		c.Warn("'issuer' looks like the URL of a document or an endpoint, and verifiers append /.well-known/openid-configuration to it; this server publishes that below /issuers/" + i.Name)
+		c.Warn("'issuer' looks like the URL of a document or an endpoint, " +
+			"but it should be the base URL to which verifiers append /.well-known/openid-configuration; " +
+			"on this server, that is /issuers/" + i.Name)
 	case own != nil && own[1] != i.Name:
-		c.Warn("'issuer' ends in the name of another issuer, but this server publishes the keys of this one below /issuers/" + i.Name)
+		c.Warn("'issuer' ends in the name of another issuer, " +
+			"but this server publishes this issuer's keys under /issuers/" + i.Name)
 	}
 	uri := r.JWKSURI.Value
 	switch {
@@ -45,7 +48,8 @@ func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created
 	case jose.Alg(i.Alg).Symmetric() && i.JWKSURI == "":
 		c.Warn("'jwks_uri' has no effect: the key of an " + i.Alg + " issuer is a shared secret, and is not published")
 	case created && (own != nil && jwksURLPath.MatchString(uri) || isJWKSOfOther(c, i.Name, uri)):
-		c.Warn("'jwks_uri' seems to be that of another issuer, where verifiers will not find the keys of this one; set it to \"\" for the default")
+		c.Warn("'jwks_uri' seems to belong to another issuer, so verifiers won't find this issuer's keys there; " +
+			`set it to "" for the default`)
 	}
 }
 
@@ -131,7 +135,7 @@ func profileWarnings(definition []byte, old *issuerstate.Profile) []string {
 	switch {
 	case bytes.Equal(spki, formerSPKI) && kid == formerKID:
 	case kid != "" && kid == formerKID:
-		warn("the key is new, but has the kid of the one before: the recipient may try the wrong key")
+		warn("the new key has the same kid as the previous key, so the recipient may try the wrong key")
 	case isOtherThumbprint(kid, spki):
 		warn("its kid has the form of a thumbprint, but is not this key's: check that it was not copied from another key")
 	}
@@ -174,5 +178,5 @@ func certificateWarning(jwk, spki []byte) string {
 	if names == nil {
 		return ""
 	}
-	return "these members are dropped, so tokens name the key by its kid alone: " + strings.Join(names, ", ")
+	return "tokens identify the key only by its kid, so these JWK fields are ignored: " + strings.Join(names, ", ")
 }

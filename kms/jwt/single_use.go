@@ -52,7 +52,8 @@ func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose
 	case errors.Is(err, stateerr.ErrIssuedOver):
 		reason, err = jose.ReasonExpired, nil // the token expired after this request checked it
 	case err == nil && done.Result != true:
-		err = errs.Errorf(errs.OutcomeUnknown, "the token is used up, but it is unknown whether this was its first use")
+		err = errs.Errorf(errs.OutcomeUnknown, "the single-use token was consumed, "+
+			"but Signet can't tell whether this was its first use; do not accept it")
 	case err == nil:
 		c.NoteSpentJWT()
 	}

@@ -47,9 +47,11 @@ func (s *Service) Examine(c *node.Call, issuer, token, jti string, trace func(*g
 		case len(jti) > MaxRevokedName:
 			return errs.Errorf(errs.BadRequest, "'jti' must be at most %d bytes", MaxRevokedName)
 		case gate.LooksSecret(jti):
-			return errs.Errorf(errs.BadRequest, "'jti' looks like a token: send a token as 'token', and replace it if it was a credential")
+			return errs.Errorf(errs.BadRequest, "'jti' looks like a whole token; send tokens as 'token', "+
+				"and if you pasted a credential by mistake, replace that credential")
 		case credential.IsGrantToken(token):
-			return errs.Errorf(errs.BadRequest, "this is a refresh token or a code, which has no signature to trace: send an access token")
+			return errs.Errorf(errs.BadRequest,
+				"can't look up the status of a refresh token or an authorization code; send an access token")
 		case jti != "":
 			e.Status.JTI, e.Status.State = jti, e.StateOf(jti)
 		default:

@@ -52,7 +52,7 @@ func IdentifyHolder(c *node.Call) {
 }
 
 // errNoUserInfo is the same for every cause, because anybody may ask.
-var errNoUserInfo = errs.Errorf(errs.NotFound, "there is no UserInfo here: only an issuer that makes ID tokens has it")
+var errNoUserInfo = errs.Errorf(errs.NotFound, "UserInfo is available only for an issuer that issues ID tokens")
 
 // UserInfo returns sub and the identity claims of an access token that has the scope openid (OpenID Connect
 // Core 1.0, section 5.3). The records of refusals are throttled like those of failed authentications.

@@ -65,7 +65,8 @@ func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []
 			return err
 		}
 		if d.SingleUse && batch {
-			return errs.Errorf(errs.Unsupported, "single_use is not supported in a batch: each use needs its own commit")
+			return errs.Errorf(errs.Unsupported,
+				"single_use is not supported in a batch: verify each token in its own request")
 		}
 		w, err := s.newVerifier(c, i, u, &d)
 		if err != nil {

@@ -67,7 +67,8 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 	}
 	if replaced != nil {
 		c.WarnCoded(errs.Normal, wire.SubcodeReplaced,
-			"the write has replaced the whole client, which drops or changes what it had in "+strings.Join(replaced, ", "))
+			"the write has replaced the whole client, which removed or changed these settings: "+
+				strings.Join(replaced, ", "))
 	}
 	warnOfClient(c, client)
 	// The response to a retry repeats the request, because the stored client may be newer.

@@ -43,7 +43,8 @@ func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
 func checkClient(c *node.Call, i *jwt.IssuerView, client *grant.Client, dpop wire.Bool) error {
 	if c.View.Application(client.Name) == nil {
 		return errs.InField("name", errs.Errorf(errs.BadRequest,
-			"there is no application %s: a client has the name of an application, so register that first", gate.Scrub(client.Name)))
+			"there is no application %s; an OAuth client needs an application with the same name, "+
+				"so register that first", gate.Scrub(client.Name)))
 	}
 	if client.DPoP && !i.HasEndpoints() {
 		return errs.Invalid("dpop_bound_access_tokens", "needs an issuer whose iss is an https URL, because proofs name its token endpoint")
@@ -95,14 +96,16 @@ func checkAuthMethod(c *node.Call, client *grant.Client, dpop wire.Bool) error {
 	switch {
 	case client.Public() && !dpop.Set:
 		return errs.InField("dpop_bound_access_tokens", errs.Errorf(errs.BadRequest,
-			"a client without a secret must set 'dpop_bound_access_tokens': to true, to bind its tokens to its key, or to false, to accept that whoever steals its tokens can use them"))
+			"a public client must set 'dpop_bound_access_tokens'; use true to bind its tokens to its key, "+
+				"or false to accept that anyone who steals its tokens can use them"))
 	case client.Public() && client.AppRole != "":
-		return errs.Invalid("approle", "is for a client with a secret, and 'token_endpoint_auth_method' is none")
+		return errs.Invalid("approle", "is only for confidential clients, but 'token_endpoint_auth_method' is none")
 	case client.Public() && client.NonceWithoutPKCE:
 		return errs.Invalid("allow_nonce_without_pkce", "is only for a confidential client: a public client must use PKCE (RFC 9700, section 2.1.1)")
 	case client.Public() && client.May(grant.ClientCredentials):
 		return errs.InField("grant_types", errs.Errorf(errs.BadRequest,
-			"client_credentials needs a client with a secret (RFC 6749, section 4.4), and 'token_endpoint_auth_method' is none"))
+			"client_credentials requires a confidential client (RFC 6749, section 4.4), "+
+				"but 'token_endpoint_auth_method' is none"))
 	case client.Public():
 		return nil
 	case client.AuthMethod != grant.SecretBasic && client.AuthMethod != grant.SecretPost:
@@ -111,10 +114,11 @@ func checkAuthMethod(c *node.Call, client *grant.Client, dpop wire.Bool) error {
 	switch role := c.View.AppRole(c.View.Mounts().RoleOfLabel(client.AppRole)); {
 	case role == nil || role.Application != client.Name:
 		return errs.InField("approle", errs.Errorf(errs.BadRequest,
-			"'approle': the application %s has no role %s, whose secret ids would be the client's secrets; write that role, or set 'token_endpoint_auth_method' to none", client.Name, stateerr.Quote(client.AppRole)))
+			"'approle': the application %s has no role %s to provide the client's secrets; create that role, "+
+				"or set 'token_endpoint_auth_method' to none", client.Name, stateerr.Quote(client.AppRole)))
 	case role.NoSecretID:
 		return errs.InField("approle", errs.Errorf(errs.BadRequest,
-			"'approle': the role %s must require a secret id, because a client's name is public", client.AppRole))
+			"'approle': the role %s must require a secret ID, because a client's name is public", client.AppRole))
 	}
 	return nil
 }
@@ -128,9 +132,9 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	}
 	warn := c.Warnf
 	if client.Public() && !client.DPoP && client.May(grant.RefreshToken) {
-		warn("the client has no secret and its tokens are bound to no key, so an attacker who steals a refresh token and " +
-			"refreshes at the same times as the user keeps access, and only raises the alarm refresh_shared; " +
-			"to bind the tokens, set 'dpop_bound_access_tokens' (--dpop)")
+		warn("this public client's tokens aren't bound to a key, " +
+			"so an attacker who steals a refresh token can keep access by refreshing when the user does (this only " +
+			"raises the refresh_shared alarm); to bind the tokens, set 'dpop_bound_access_tokens' (--dpop)")
 	}
 	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)
@@ -140,7 +144,8 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	}
 	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil {
 		if client.May(grant.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
-			warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
+			warn("client_credentials will be denied until the client has a profile whose subject pattern matches "+
+				"%s, because the token's sub is the client's name", client.Name)
 		}
 		if client.NonceWithoutPKCE && !(client.May(grant.AuthorizationCode) && slices.ContainsFunc(client.Profiles, view.MakesIDTokens)) {
 			warn("'allow_nonce_without_pkce' has no effect without the grant type authorization_code and a profile that issues ID tokens")
@@ -153,7 +158,8 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	}
 	acl := access.PoliciesACL(c.View, role.LoginPolicies(c.View.Application(client.Name)))
 	if !slices.ContainsFunc(client.Profiles, func(p string) bool { return acl.Allow(signPath(i.Name, p), policy.Update) }) {
-		warn("client_credentials is refused until a policy of the application %s grants update on %s", client.Name, signPath(i.Name, client.Profiles[0]))
+		warn("client_credentials will be denied until a policy of the application %s grants update on %s",
+			client.Name, signPath(i.Name, client.Profiles[0]))
 	}
 }
 

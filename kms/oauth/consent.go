@@ -25,7 +25,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-var errConsentSpent = errs.Errorf(errs.IdempotencySpent, "this login was recorded before, and its code or tokens are shown once; ask again under another idempotency key")
+var errConsentSpent = errs.Errorf(errs.IdempotencySpent, "an earlier request already created this login, "+
+	"and its code or tokens can't be shown again; retry with a new idempotency key")
 
 // Consent records that a user has logged in and allowed a client a scope. It returns an authorization
 // code, or the tokens themselves if the request has no redirect URI. The caller needs the update
@@ -111,7 +112,8 @@ func (w *session) consent(a *gate.Admission, profileName string, r *wire.Consent
 func (w *session) sid() string {
 	sid, ok := profile.SID([]byte(w.token.Identity))
 	if !ok || len(sid) > grant.MaxSID {
-		w.c.Warn(fmt.Sprintf("'sid' is not a string of at most %d bytes, so the login can be ended only by its 'family'", grant.MaxSID))
+		w.c.Warn(fmt.Sprintf("'sid' is not a string of at most %d bytes, "+
+			"so the login can be revoked only by its 'family'", grant.MaxSID))
 		return ""
 	}
 	return sid
@@ -129,8 +131,8 @@ func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
 	if names := profile.ChangedRights(w.former, r.Rights); len(names) != 0 {
 		list := gate.Scrub(strings.Join(names, ", "))
 		a.Note("changed_rights", list)
-		w.c.Warn("all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: " + list +
-			"; list a claim in the profile's claims.per_login to keep it with its login (signet profile update --per-login)")
+		w.c.Warn("these claims also change in the user's other logins to this client: " + list + "; to keep a claim " +
+			"separate for each login, list it in the profile's claims.per_login (signet profile update --per-login)")
 	}
 }
 
@@ -166,9 +168,11 @@ func (w *session) mayConsent(profileName string, code bool, r *wire.ConsentReque
 	case !slices.Contains(client.Profiles, profileName):
 		return errs.Errorf(errs.BadRequest, "the profile %s is not among the profiles of the client %s", profileName, client.Name)
 	case !client.May(grant.AuthorizationCode) && !client.May(grant.RefreshToken):
-		return errs.Errorf(errs.BadRequest, "the client %s does not act for users: it has neither the grant type authorization_code nor refresh_token", client.Name)
+		return errs.Errorf(errs.BadRequest, "the client %s can't log users in because it has neither the "+
+			"authorization_code nor the refresh_token grant type", client.Name)
 	case r.Subject == client.Name:
-		return errs.Invalid("sub", "must differ from 'client_id', or the user's tokens would pass for the client's own (RFC 9700, section 4.15)")
+		return errs.Invalid("sub", "must differ from 'client_id', or the user's tokens could be mistaken for the "+
+			"client's own (RFC 9700, section 4.15)")
 	}
 	if err := access.CheckApplication(w.c.View, w.client.Name); err != nil || !code {
 		return err
@@ -238,7 +242,9 @@ func (w *session) takeKey(thumbprint string, code bool) error {
 	case thumbprint != "" && !dpop.ValidThumbprint(thumbprint):
 		return errs.Invalid("dpop_jkt", "must be the SHA-256 thumbprint of a JWK (RFC 7638): 43 characters of base64url")
 	case thumbprint == "" && w.client.DPoP && !code:
-		return errs.Invalid("dpop_jkt", "is missing: the tokens of the client %s are bound to its key, and without a code no proof names it", w.client.Name)
+		return errs.Invalid("dpop_jkt",
+			"is required for a login without an authorization code, because the client %s uses DPoP-bound tokens",
+			w.client.Name)
 	case w.client.DPoP:
 		w.token.KeyThumbprint, w.thumbprint = thumbprint, thumbprint
 	case thumbprint != "":
@@ -255,7 +261,7 @@ func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 	case !ok:
 		return "", errs.Invalid("scope", "%s", profile.ScopeFault(text))
 	case len(scope) > grant.MaxScope:
-		return "", errs.Invalid("scope", "has %d bytes, and a grant holds at most %d", len(scope), grant.MaxScope)
+		return "", errs.Invalid("scope", "has %d bytes, but a grant can store at most %d", len(scope), grant.MaxScope)
 	}
 	if profile.FirstUngranted(profile.OfflineAccess, profiles...) != "" {
 		scope = profile.WithoutOfflineAccess(scope)
@@ -276,7 +282,8 @@ func splitClaims(claims jsontext.Value, profiles ...*profile.Rules) (identity, r
 		return nil, nil, err
 	}
 	if len(rights) > grant.MaxRights {
-		return nil, nil, errs.Invalid("claims", "has %d bytes of rights (claims that do not describe the user's identity), and a grant holds at most %d", len(rights), grant.MaxRights)
+		return nil, nil, errs.Invalid("claims", "has %d bytes of authorization claims (those that don't describe "+
+			"the user's identity), but a grant can store at most %d", len(rights), grant.MaxRights)
 	}
 	return identity, rights, nil
 }

@@ -94,7 +94,8 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 		return wire.Grant{}, err
 	}
 	if dropsRights {
-		c.Warn("the request has no 'claims', so the grant has lost all its rights; to keep them, send them again")
+		c.Warn("the request has no 'claims', so all of the grant's claims were removed; to restore them, " +
+			"send them again")
 	}
 	if i, err := jwt.FindIssuer(c.View, issuer); err == nil {
 		client := c.View.Grants.Client(issuer, req.ClientID)
@@ -117,7 +118,8 @@ var errNoGrant = errs.Errorf(errs.NotFound, "the user has no grant to this clien
 // errs.BadRequest, *profile.ClaimError.
 func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t grant.Terms, err error) {
 	if r.Scope == nil {
-		return t, errs.Invalid("scope", "is missing: it replaces the grant's scope, as 'claims' replaces its rights")
+		return t, errs.Invalid("scope",
+			"is required, because an update replaces both the grant's scope and its claims")
 	}
 	var profiles []*profile.Rules
 	for _, name := range client.Profiles {
@@ -134,7 +136,8 @@ func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t g
 		return t, err
 	}
 	if identity != nil {
-		return t, errs.Invalid("claims", "has an identity claim, such as email or auth_time, or one of the profiles' per_login: those travel in refresh tokens, and only a new login changes them")
+		return t, errs.Invalid("claims", "can't include identity claims (such as email or auth_time) or a profile's "+
+			"per_login claims; they are stored in refresh tokens, so only a new login can change them")
 	}
 	var refused error
 	for _, rules := range profiles {

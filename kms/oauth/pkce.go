@@ -34,9 +34,10 @@ func verifierFault(verifier, challenge string) string {
 	case !validVerifier(verifier):
 		return "code_verifier must be 43 to 128 letters, digits and -._~ (RFC 7636, section 4.1)"
 	case verifier == challenge:
-		return "code_verifier does not fit the code_challenge: it is the challenge itself, so send the text that was hashed to make it"
+		return "code_verifier does not match the code_challenge: it is the challenge itself, " +
+			"so send the text that was hashed to make it"
 	case !verifies(verifier, challenge):
-		return "code_verifier does not fit the code_challenge"
+		return "code_verifier does not match the code_challenge"
 	}
 	return ""
 }

@@ -73,7 +73,7 @@ func checkCodeRequest(client *grant.Client, r *wire.ConsentRequest) error {
 	case !client.May(grant.AuthorizationCode):
 		return errs.Errorf(errs.BadRequest, "the client %s lacks the grant type authorization_code", client.Name)
 	case r.RedirectURI == "":
-		return errs.Invalid("redirect_uri", "is missing: a code needs it beside 'code_challenge'")
+		return errs.Invalid("redirect_uri", "is required to create an authorization code")
 	case !mayRedirect(client, r.RedirectURI):
 		return errs.Invalid("redirect_uri", "%s is not among the redirect_uris of the client %s%s; do not send the browser there",
 			jwt.QuoteTarget(r.RedirectURI), client.Name, profile.NearMiss(withoutLoopbackPort(r.RedirectURI), withoutLoopbackPorts(client.RedirectURIs)))

@@ -26,7 +26,7 @@ func (w *session) narrowScope(granted string) (string, error) {
 	for scope := range strings.FieldsSeq(wanted) {
 		withheld := w.token.Generation != 0 && !jose.ScopeIn(w.token.Scope, scope) && w.minter.Rules().Grantable(scope) != ""
 		if withheld || profile.WithoutOfflineAccess(common) == "" {
-			return "", errs.Errorf(errs.InvalidScope, "the scope %s is not granted, and the login has only '%s'%s",
+			return "", errs.Errorf(errs.InvalidScope, "the scope %s is not granted; the login has only '%s'%s",
 				jwt.QuoteTarget(scope), granted, profile.ScopeHint(scope, strings.Fields(granted)))
 		}
 	}

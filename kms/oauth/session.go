@@ -51,7 +51,7 @@ func (w *session) close() { w.signer.Close() }
 
 func (w *session) warnOfNoIDToken() {
 	if why := w.issuer.WhyNoIDTokens(w.token.Profile); why != "" {
-		w.c.Warn("the scope openid gives no ID tokens: " + why)
+		w.c.Warn("no ID tokens are issued for the openid scope: " + why)
 	}
 }
 
@@ -156,7 +156,8 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	}
 	warnOfIgnoredScope(w.c, w.scope, w.granted, w.client.May(grant.RefreshToken))
 	if w.narrowed {
-		w.c.Warn("the access token lacks claims or audiences of the login that its profile does not allow")
+		w.c.Warn("some of the login's claims or audiences were left out of the access token because its profile " +
+			"doesn't allow them")
 	}
 	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
@@ -220,5 +221,7 @@ func afterCommit(err error) error {
 }
 
 func withheld(cause error) error {
-	return errs.Errorf(errs.OutcomeUnknown, "the change is done, but its tokens are withheld (%s); send a refresh again, or begin a login again", errs.Code(cause))
+	return errs.Errorf(errs.OutcomeUnknown,
+		"the request took effect, but its tokens couldn't be returned (%s); retry the refresh, or start a new login",
+		errs.Code(cause))
 }

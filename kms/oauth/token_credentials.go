@@ -129,7 +129,9 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request, tri
 	}
 	switch {
 	case forUsers != "":
-		return "", errs.Errorf(errs.UnauthorizedClient, "the token's sub is the client's name, %s, which the subject pattern of the profile %s refuses: widen the pattern, or give the client another profile", client.Name, forUsers)
+		return "", errs.Errorf(errs.UnauthorizedClient, "the token's sub would be the client's name, %s, "+
+			"which doesn't match the subject pattern of the profile %s; change the pattern, "+
+			"or give the client another profile", client.Name, forUsers)
 	case scope != "":
 		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s%s", jwt.QuoteTarget(scope), profile.UngrantedHint(scope, scopes))
 	case refusal == errs.UnauthorizedClient:
@@ -148,7 +150,8 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request, tri
 func maySign(c *node.Call, issuer, profileName string) error {
 	path := signPath(issuer, profileName)
 	if !c.Caller.Allow(path, policy.Update) {
-		return errs.Errorf(errs.UnauthorizedClient, "client_credentials needs a policy of the application that grants update on %s", path)
+		return errs.Errorf(errs.UnauthorizedClient,
+			"client_credentials requires the application to have a policy that grants update on %s", path)
 	}
 	if _, unmet := c.Caller.UnmetWrapping(path, policy.Update, 0); unmet {
 		return errs.Errorf(errs.UnauthorizedClient, "a policy of the application requires wrapping on %s, which client_credentials cannot do", path)

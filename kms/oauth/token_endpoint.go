@@ -92,7 +92,7 @@ func (req *TokenRequest) explainMixUp(err error) error {
 	case prefix == "sgo":
 		holds = "an opaque access token" + instead
 	case prefix == "sgt", prefix == "sgb", prefix == "sgw", prefix == "sgs":
-		holds = "a token or a secret id for Signet's own API" + instead
+		holds = "a token or a secret ID for Signet's own API" + instead
 	case prefix == "sgc" && name != "code":
 		holds = "an authorization code: send it as 'code', with grant_type=authorization_code"
 	case prefix == "sgr" && name == "code":
@@ -100,7 +100,7 @@ func (req *TokenRequest) explainMixUp(err error) error {
 	default:
 		return err
 	}
-	return errs.Errorf(errs.InvalidGrant, "'%s' holds %s", name, holds)
+	return errs.Errorf(errs.InvalidGrant, "'%s' contains %s", name, holds)
 }
 
 // provenKey checks the request's proof, and returns the thumbprint of its key. Errors: those of
@@ -109,7 +109,7 @@ func (req *TokenRequest) provenKey(c *node.Call, i *jwt.IssuerView) (string, err
 	req.Proof.Method, req.Proof.URL = "POST", i.EndpointURL("token")
 	thumbprint, err := req.Proof.Check(c)
 	if errors.Is(err, errs.InvalidDPoPProof) { // the client may have called another address, such as a node's
-		err = errs.Errorf(errs.InvalidDPoPProof, "%v; a proof here is for POST %s", err, req.Proof.URL)
+		err = errs.Errorf(errs.InvalidDPoPProof, "%v; the proof must be for POST %s", err, req.Proof.URL)
 	}
 	return thumbprint, err
 }
@@ -117,7 +117,7 @@ func (req *TokenRequest) provenKey(c *node.Call, i *jwt.IssuerView) (string, err
 // warnOfProof warns a client whose tokens are not bound if it has sent a proof (RFC 9449, section 5).
 func (req *TokenRequest) warnOfProof(c *node.Call) {
 	if len(req.Proof.Proofs) != 0 {
-		c.Warn("the header DPoP has no effect: the client's 'dpop_bound_access_tokens' is false")
+		c.Warn("the DPoP header has no effect: the client's 'dpop_bound_access_tokens' is false")
 	}
 }
 
@@ -150,7 +150,8 @@ func oauthRefusal(err error, otherwise *errs.Error) error {
 	case refused.Claim == "aud":
 		otherwise = errs.InvalidTarget
 	case refused.Opaque:
-		return errs.Rephrase(otherwise, "the profile refuses the token's claims, or its size; the audit record names the claim")
+		return errs.Rephrase(otherwise,
+			"the profile doesn't allow the token's claims or size; see the audit record for the claim")
 	}
 	return errs.Rephrase(otherwise, refused.Error())
 }

@@ -179,7 +179,8 @@ func (w *session) checkKey(a *gate.Admission, req *TokenRequest) (err error) {
 	}
 	if bound != "" && bound != w.thumbprint {
 		a.Note("reason", "wrong_key")
-		return errs.Rephrase(errs.InvalidGrant, "the DPoP proof is of another key than the code or refresh token is bound to")
+		return errs.Rephrase(errs.InvalidGrant,
+			"the DPoP proof isn't signed by the key that the code or refresh token is bound to")
 	}
 	return nil
 }

@@ -53,7 +53,8 @@ type AuditClaim struct {
 }
 
 // errFacts indicates a bug in the server rather than a bad request.
-var errFacts = errors.New("issuer, jti and client id of a token must be text in UTF-8, and the time between 1970 and 2^53 seconds later")
+var errFacts = errors.New("a token's issuer, jti, and client ID must be valid UTF-8, " +
+	"and its time must be 0 to 2^53 seconds after 1970")
 
 // Build creates the claims set for a request, if the profile allows it. It first writes the
 // standard claims such as iss and exp, then the claims that the profile sets, then the caller's
@@ -186,7 +187,7 @@ func (r *Rules) checkClaimName(name string, before []mark) error {
 	case !r.anyClaim && !slices.Contains(r.allowed, name):
 		return refuse(name, "is not among the claims that the profile allows")
 	case len(before) >= MaxOwnClaims:
-		return refuse("claims", "must not have more than "+strconv.Itoa(MaxOwnClaims)+" members")
+		return refuse("claims", "must not have more than "+strconv.Itoa(MaxOwnClaims)+" fields")
 	}
 	for _, m := range before {
 		if foldName(m.name) == key {
@@ -200,11 +201,11 @@ func (r *Rules) checkClaimName(name string, before []mark) error {
 func reservedHint(name string) string {
 	switch name {
 	case "sub", "aud", "scope":
-		return "; give it as the request's own '" + name + "', beside the claims"
+		return "; set the request's '" + name + "' field instead of a claim"
 	case "exp":
-		return "; it follows from 'ttl'"
+		return "; set 'ttl' instead"
 	case "nbf":
-		return "; give a delay as the request's own 'nbf', beside the claims"
+		return "; set the request's 'nbf' field to a delay instead"
 	}
 	return ""
 }
@@ -219,7 +220,7 @@ func (r *Rules) checkPayload(w *payload, f *Facts) error {
 	// Predict the token's size. The payload will be in unpadded base64url, which takes four
 	// characters for every three bytes, rounded up (RFC 4648, section 3.2).
 	if size := int64(f.Overhead) + (int64(len(w.buf))*4+2)/3; size > r.maxToken {
-		why := fmt.Sprintf("would be %d bytes long, and the profile allows %d", size, r.maxToken)
+		why := fmt.Sprintf("would be %d bytes long, but the profile allows only %d", size, r.maxToken)
 		if f.Overhead > largeOverhead {
 			why += fmt.Sprintf("; header and signature alone take %d, so raise the profile's max_token_bytes", f.Overhead)
 		}

@@ -27,14 +27,14 @@ func Merge(old, changes []byte, clear []string) ([]byte, error) {
 		return nil, err
 	}
 	if len(given)+len(clear) == 0 {
-		return nil, profileError("", "give a member to change, or name one in clear")
+		return nil, profileError("", "nothing to change; set a field, or list one in 'clear'")
 	}
 	for _, name := range clear {
 		if !slices.Contains(Members(), name) {
 			return nil, profileError("clear", "%s is not one of %s", showName(name), strings.Join(Members(), ", "))
 		}
 		if given[name] != nil {
-			return nil, profileError(name, "is both given and cleared")
+			return nil, profileError(name, "can't be both set and cleared")
 		}
 		delete(merged, name)
 	}

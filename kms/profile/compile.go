@@ -75,7 +75,8 @@ func (p *Profile) Compile() (*Rules, error) {
 	case !r.opaque && p.Format != "":
 		return nil, profileError("format", "must be jwt or opaque")
 	case r.opaque && p.Encrypt != nil:
-		return nil, profileError("format", "cannot be opaque beside encrypt: opaque tokens are encrypted already, under a key that Signet keeps")
+		return nil, profileError("format",
+			"can't be opaque if encrypt is set, because Signet already encrypts opaque tokens with its own key")
 	}
 	if p.Encrypt != nil {
 		e := *p.Encrypt
@@ -132,15 +133,16 @@ func (r *Rules) compileTimes(p *Profile) error {
 	r.maxToken = cmp.Or(p.MaxTokenBytes, defaults().MaxTokenBytes.Value)
 	switch {
 	case r.maxTTL < 1 || r.maxTTL > MaxTTL:
-		return profileError("max_ttl", "must be 1 second to 10 years; 0 is 1 hour")
+		return profileError("max_ttl", "must be 1 second to 10 years, or 0 for the default of 1 hour")
 	case r.ttl < 1:
-		return profileError("ttl", "must be at least 1 second; 0 is 15 minutes")
+		return profileError("ttl", "must be at least 1 second, or 0 for the default of 15 minutes")
 	case r.ttl > r.maxTTL:
 		return profileError("ttl", "is above max_ttl, which is %d seconds", r.maxTTL)
 	case r.maxNBF < 0 || r.maxNBF > MaxNBF:
 		return profileError("max_nbf", "must be 0 seconds to 366 days")
 	case r.maxToken < 256 || r.maxToken > LargestMaxToken:
-		return profileError("max_token_bytes", "must be 256 to %d; 0 is %d", LargestMaxToken, defaults().MaxTokenBytes.Value)
+		return profileError("max_token_bytes", "must be 256 to %d, or 0 for the default of %d",
+			LargestMaxToken, defaults().MaxTokenBytes.Value)
 	}
 	return nil
 }
@@ -165,7 +167,7 @@ func (r *Rules) compileTargets(p *Profile) error {
 		case r.scopeList || jose.ValidScope(s):
 			return ""
 		case strings.Contains(s, " "):
-			return want + "; only with an outbound issuer's scope_format list may one scope hold spaces"
+			return want + "; a scope can contain spaces only for an outbound issuer with scope_format set to list"
 		}
 		return want
 	}); err != nil {
@@ -197,7 +199,7 @@ func validTokenText(s string) bool {
 // element: it returns a description of the problem, or "" if the element is valid.
 func checkList(field string, list []string, why func(string) string) error {
 	if len(list) > maxProfileList {
-		return profileError(field, "must not have more than %d members", maxProfileList)
+		return profileError(field, "must not have more than %d items", maxProfileList)
 	}
 	seen := make(map[string]bool, len(list))
 	for _, s := range list {

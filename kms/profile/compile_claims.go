@@ -26,7 +26,7 @@ func (r *Rules) compileClaims(p *Profile) error {
 		}
 	}
 	if len(c.Forced) > MaxOwnClaims {
-		return profileError("claims.forced", "must not have more than %d members", MaxOwnClaims)
+		return profileError("claims.forced", "must not have more than %d claims", MaxOwnClaims)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Forced)) {
 		field := "claims.forced"
@@ -44,7 +44,7 @@ func (r *Rules) compileClaims(p *Profile) error {
 		r.forced = append(r.forced, forced{name, pieces})
 	}
 	if len(c.Forbidden) > maxProfileList {
-		return profileError("claims.forbidden", "must not have more than %d members", maxProfileList)
+		return profileError("claims.forbidden", "must not have more than %d claims", maxProfileList)
 	}
 	for _, name := range c.Forbidden {
 		if err := r.closeName("claims.forbidden", name, whyForbidden); err != nil {
@@ -126,9 +126,9 @@ func (r *Rules) whyUnsatisfiable(name string) string {
 	}
 	switch r.closed[foldName(name)] {
 	case whyForbidden:
-		return "is forbidden as well"
+		return "is also listed as forbidden"
 	case whyOmitted:
-		return "is omitted as well"
+		return "is also listed in omit"
 	case whyForced, whyReserved:
 		if slices.ContainsFunc(r.forced, func(f forced) bool { return f.name == name }) || slices.Contains(jose.ReservedClaims(), name) {
 			return ""

@@ -40,7 +40,7 @@ func (e *Encrypt) check() error {
 	recipient := len(e.Recipient) > 0 && e.Recipient.Kind() != 'n'
 	switch {
 	case recipient == (e.TransitKey != ""):
-		return profileError("encrypt", "must name either recipient, a public JWK, or transit_key")
+		return profileError("encrypt", "must have exactly one of recipient (a public JWK) and transit_key")
 	case recipient && rawjson.CheckObject(e.Recipient) != nil:
 		return profileError("encrypt.recipient", "must be a JWK: one JSON object in UTF-8, with no duplicate names")
 	case recipient && e.Alg == "dir":

@@ -46,15 +46,15 @@ func whyNotInHeader(name string) string {
 	}
 	switch foldName(name) {
 	case "alg":
-		return "is the algorithm of the version that signs"
+		return "can't be set, because it comes from the signing key version"
 	case "kid":
-		return "belongs to the version that signs: set it there (signet issuer set-version --kid)"
+		return "can't be set in a profile; set it on the key version (signet issuer set-version --kid)"
 	case "typ":
-		return "is the profile's own member 'typ'"
+		return "can't be set here; use the profile's 'typ' field"
 	case "crit", "b64", "enc", "zip":
-		return "is refused: it changes how a verifier reads the token"
+		return "isn't allowed, because it changes how a verifier reads the token"
 	case "jwk", "jku", "x5u":
-		return "is refused: it would tell a verifier which key to trust"
+		return "isn't allowed, because it would tell a verifier which key to trust"
 	case "x5t", "x5t#s256", "x5c":
 		if certificateValue(name) == nil {
 			return "differs in case from x5t, x5t#S256 or x5c"
@@ -80,7 +80,7 @@ func (r *Rules) compileHeader(p *Profile) error {
 		case folded[foldName(name)]:
 			return refuse("appears twice, ignoring case")
 		case bytes.Contains(value, []byte("{{")):
-			return refuse("has a template, but the values of a header are fixed")
+			return refuse("contains a template, but header values can't use templates")
 		case certificateValue(name) == nil:
 		case string(value) == "true":
 			value = nil

@@ -78,7 +78,7 @@ func ScopeHint(list string, granted []string) string {
 func UngrantedHint(scope string, granted []string) string {
 	switch scope {
 	case OpenID:
-		return "; there are no ID tokens here: they need a user's login, under a profile with the scope openid"
+		return "; ID tokens require a user's login and a profile with the openid scope"
 	case OfflineAccess:
 		return "; a client with the grant type refresh_token gets refresh tokens without it"
 	}
@@ -101,7 +101,7 @@ func ScopeFault(list string) string {
 		}
 	}
 	if n > maxScopes {
-		return fmt.Sprintf("must be at most %d scopes, and has %d", maxScopes, n)
+		return fmt.Sprintf("must have at most %d scopes, but has %d", maxScopes, n)
 	}
 	return "must be scopes with one space between them, and none before or after (RFC 6749, section 3.3)"
 }

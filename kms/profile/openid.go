@@ -136,7 +136,8 @@ func SID(claims []byte) (sid string, ok bool) {
 func (r *Rules) checkNotForOpenIDClient(q *Request, f *Facts) error {
 	for _, a := range q.Audience {
 		if len(r.audience) == 0 && f.OpenIDClients[a] {
-			return &ClaimError{Claim: "aud", Why: "is an OpenID client, which would take the token for an ID token", Value: a, Hint: "; a profile may list it in its audience"}
+			return &ClaimError{Claim: "aud", Why: "is an OpenID client, which could mistake the token for an ID token",
+				Value: a, Hint: "; to allow it, list it in the profile's audience"}
 		}
 	}
 	return nil

@@ -40,10 +40,12 @@ func (p *Profile) outboundMember() string {
 func (p *Profile) ForIssuer(outbound bool) error {
 	switch member := p.outboundMember(); {
 	case !outbound && member != "":
-		return profileError(member, "is only for outbound issuers, whose tokens a partner dictates: create one with 'outbound' (signet issuer create --outbound)")
+		return profileError(member, "is only for outbound issuers, which sign tokens for third-party APIs; "+
+			"create one with 'outbound' (signet issuer create --outbound)")
 	case !outbound:
 	case p.Format == Opaque:
-		return profileError("format", "cannot be opaque for an outbound issuer: the partner could not read the token")
+		return profileError("format",
+			"cannot be opaque for an outbound issuer: the third-party API could not read the token")
 	case len(p.Claims.PerLogin) != 0:
 		return profileError("claims.per_login", "has no meaning for an outbound issuer, which has no logins")
 	case p.Typ == "":
@@ -61,7 +63,7 @@ func (r *Rules) compileOutbound(p *Profile) error {
 		case name == "exp":
 			return "cannot be omitted: every token expires"
 		case name == "iss":
-			return "cannot be omitted here: tokens lack it if the issuer was created without 'issuer'"
+			return "cannot be omitted in a profile; for tokens without it, create the issuer without 'issuer'"
 		}
 		return "is not one of " + strings.Join(omittable(), ", ")
 	}); err != nil {
@@ -72,15 +74,15 @@ func (r *Rules) compileOutbound(p *Profile) error {
 	case r.backdate < 0 || r.backdate > MaxBackdate:
 		return profileError("backdate", "must be 0 seconds to 5 minutes")
 	case r.backdate != 0 && r.omits("iat"):
-		return profileError("backdate", "moves iat, which the profile omits")
+		return profileError("backdate", "can't be set, because the profile omits iat")
 	case r.maxNBF != 0 && r.omits("nbf"):
-		return profileError("max_nbf", "must be 0 if nbf is omitted: a postdated token would be valid at once")
+		return profileError("max_nbf", "must be 0 if nbf is omitted: a postdated token would be valid immediately")
 	case r.omits("typ") && !jose.TypeEqual(r.typ, OutboundType):
-		return profileError("typ", "is given and omitted")
+		return profileError("typ", "can't be set, because the profile omits typ")
 	case r.omits("sub") && p.Subject != "":
-		return profileError("subject", "is a pattern for sub, which the profile omits")
+		return profileError("subject", "can't be set, because the profile omits sub")
 	case r.omits("aud") && len(p.Audience) != 0:
-		return profileError("audience", "lists values for aud, which the profile omits")
+		return profileError("audience", "can't be set, because the profile omits aud")
 	case r.access && slices.ContainsFunc(r.omit, isTarget):
 		return profileError("omit", "cannot have sub or aud if typ is at+jwt, because an access token needs both (RFC 9068, section 2.2)")
 	}

@@ -81,12 +81,14 @@ func locateSchemaError(err error) error {
 	var invalid *jsonschema.ValidationError
 	if errors.As(err, &invalid) {
 		at, rule := firstCause(invalid)
-		return fmt.Errorf("is not a schema of draft 2020-12 at %s: it does not meet %q of the draft", showPointer(at), rule)
+		return fmt.Errorf("isn't a valid JSON Schema (draft 2020-12) at %s: it violates the draft's %q rule",
+			showPointer(at), rule)
 	}
 	var schemaErr *jsonschema.SchemaValidationError
 	if errors.As(err, &schemaErr) && errors.As(schemaErr.Err, &invalid) {
 		at, rule := firstCause(invalid)
-		return fmt.Errorf("is not a schema of draft 2020-12 at %s: it does not meet %q of the draft", showPointer(at), rule)
+		return fmt.Errorf("isn't a valid JSON Schema (draft 2020-12) at %s: it violates the draft's %q rule",
+			showPointer(at), rule)
 	}
 	return fmt.Errorf("does not compile: %s", showName(err.Error()))
 }

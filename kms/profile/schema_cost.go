@@ -51,7 +51,9 @@ func (s *survey) checkCost() error {
 }
 
 func tooCostly(at string) error {
-	return schemaError(at, "could evaluate one value too often: use fewer or smaller patterns, lists and references (cost above %d)", maxSchemaCost)
+	return schemaError(at,
+		"is too expensive to evaluate: use fewer or smaller patterns, lists and references (cost above %d)",
+		maxSchemaCost)
 }
 
 // visit is one step of a topological sort. It appends the node to the list, after the subschemas
@@ -62,7 +64,7 @@ func (n *schemaNode) visit(order []*schemaNode) ([]*schemaNode, error) {
 	case visitDone:
 		return order, nil
 	case visitOpen:
-		return nil, schemaError(n.at, "refers to itself without going into the value")
+		return nil, schemaError(n.at, "refers to itself in an endless loop")
 	}
 	n.state = visitOpen
 	for _, other := range n.inPlace {

@@ -42,8 +42,9 @@ type piece struct {
 
 var (
 	errTemplateOpen    = errors.New("has {{ without }}")
-	errTemplateUnknown = errors.New("has a template that is none of {{application.name}}, {{application.owner}}, {{application.metadata.KEY}} and {{token.metadata.KEY}}")
-	errTemplateName    = errors.New("has a template in the name of a member: templates are allowed only in values")
+	errTemplateUnknown = errors.New("has an unknown template; use {{application.name}}, {{application.owner}}, " +
+		"{{application.metadata.KEY}}, or {{token.metadata.KEY}}")
+	errTemplateName = errors.New("has a template in a field name: templates are allowed only in values")
 )
 
 // compileTemplate splits a claim value from a profile into literal JSON and templates. value must
@@ -165,7 +166,7 @@ func checkValue(value jsontext.Value) (jsontext.Value, error) {
 	}
 	if err := rawjson.CheckShape(value, rawjson.MaxDepth-1); err != nil {
 		if errors.Is(err, rawjson.ErrTooDeep) {
-			return nil, errors.New("has objects or arrays more than 31 deep, which makes 32 in the token")
+			return nil, errors.New("has objects or arrays nested more than 31 levels deep")
 		}
 		return nil, err
 	}

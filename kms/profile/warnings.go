@@ -28,7 +28,8 @@ func (r *Rules) Warnings() (warnings []string) {
 	}
 	for _, m := range r.header {
 		if m.value != nil && certificateValue(m.name) != nil {
-			warnings = append(warnings, "header: "+m.name+" has a fixed value, which will not follow a rotation; true takes it from the certificate of the version that signs")
+			warnings = append(warnings, "header: "+m.name+" has a fixed value, which won't change when the key "+
+				"rotates; set it to true to use the signing version's certificate")
 		}
 	}
 	for _, name := range r.audited {

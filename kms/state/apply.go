@@ -126,7 +126,7 @@ func (tx *txn) apply(c Command) error {
 	case applier[*clusterstate.Txn]:
 		return c.Apply(tx.Txn)
 	}
-	return stateerr.Corruptf("command %T belongs to no subject", c)
+	return stateerr.Corruptf("command %T has no handler", c)
 }
 
 // checkOrder checks that command numbers, which are (Epoch, Seq) pairs, always increase. Each new leader starts a new
@@ -138,7 +138,7 @@ func (tx *txn) apply(c Command) error {
 func checkOrder(s *State, n *Numbered) error {
 	_, genesis := n.Command.(*Genesis)
 	if s.Cluster.ID == "" && !genesis {
-		return stateerr.Corruptf("command %T before genesis", n.Command)
+		return stateerr.Corruptf("command %T comes before the cluster was initialized", n.Command)
 	}
 	_, epoch := n.Command.(*clusterstate.Epoch)
 	if n.Epoch < s.Epoch || n.Epoch == s.Epoch && epoch {

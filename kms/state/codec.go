@@ -56,13 +56,13 @@ func Decode(b []byte) (*Numbered, error) {
 		return nil, err
 	}
 	if len(e.Proposal) > dedup.MaxProposalID {
-		return nil, stateerr.Corruptf("proposal id is too long: %d bytes", len(e.Proposal))
+		return nil, stateerr.Corruptf("proposal ID is too long: %d bytes", len(e.Proposal))
 	}
 	if len(e.Caller) != 0 && len(e.Caller) != 32 && authstate.DecodeBatch(e.Caller) == nil {
 		return nil, stateerr.Corruptf("caller's token hash has %d bytes, want 32", len(e.Caller))
 	}
 	if len(e.Mount) != 0 && len(e.Mount) <= sha256.Size {
-		return nil, stateerr.Corruptf("the basis of a mount has only %d bytes", len(e.Mount))
+		return nil, stateerr.Corruptf("a command's mount checksum has only %d bytes", len(e.Mount))
 	}
 	c, known := newCommand(e.Kind)
 	if !known {

@@ -33,7 +33,7 @@ func (c *Genesis) Apply(tx *txn) error {
 		return stateerr.ErrGenesisTwice
 	}
 	if c.Cluster.ID == "" || len(c.Cluster.TokenKey) != 32 || len(c.Cluster.AuditKey) != 32 {
-		return stateerr.Corruptf("genesis without cluster id or keys")
+		return stateerr.Corruptf("the initialization command lacks a cluster ID or keys")
 	}
 	tx.next.Cluster = c.Cluster
 	tx.next.TermSince = tx.Time
@@ -61,7 +61,9 @@ func (c *SetClusterLevel) Apply(tx *txn) error {
 	case c.Level <= m.Level:
 		return stateerr.ErrLevelFalls
 	case c.Level > Level:
-		return stateerr.Corruptf("the cluster goes to feature level %d, and this build knows levels up to %d: start the version that the other nodes run", c.Level, Level)
+		return stateerr.Corruptf("the cluster is moving to feature level %d, "+
+			"but this build supports only levels up to %d; upgrade this node to the version that the other nodes run",
+			c.Level, Level)
 	}
 	from := m.Level
 	m.Version, m.Level = c.Version, c.Level

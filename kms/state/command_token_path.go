@@ -20,7 +20,7 @@ type RevokePath struct {
 
 func (c *RevokePath) Validate() error {
 	if c.Prefix == "" || c.ID == "" {
-		return stateerr.Corruptf("revocation without a path or an id")
+		return stateerr.Corruptf("token revocation lacks a path or an ID")
 	}
 	return nil
 }

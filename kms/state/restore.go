@@ -57,7 +57,7 @@ func (c *CommitRestore) Apply(tx *txn) error {
 
 func (c *CommitRestore) Validate() error {
 	if len(c.ID) != 16 || len(c.Sum) != sha256.Size || len(c.Caller) != 32 {
-		return stateerr.Corruptf("restore lacks an id, checksum or caller")
+		return stateerr.Corruptf("restore lacks an ID, checksum, or caller")
 	}
 	return nil
 }

@@ -23,14 +23,14 @@ func checkPinnedRequester(st *state.State, rule *approval.KeyRule, who *approval
 	mount := authPath(st, pin.AuthMount)
 	switch {
 	case mount == "":
-		return errs.Errorf(errs.ApprovalNotAllowed, "the approval rule of the key %s pins an auth method that was "+
-			"disabled; ask the approvers to pin another one", rule.Key)
+		return errs.Errorf(errs.ApprovalNotAllowed, "the approval rule of the key %s requires an auth method that "+
+			"was disabled; ask the approvers to approve a rule with another one", rule.Key)
 	case who.AuthMount != pin.AuthMount || who.Role != pin.Role:
 		return errs.Errorf(errs.ApprovalNotAllowed, "only the role %s at auth/%s can ask to sign with the key %s; "+
 			"log in with that role", pin.Role, mount, rule.Key)
 	case requesterParty.trustedLogin(st, pin) != nil:
-		return errs.Errorf(errs.ApprovalNotAllowed, "your token doesn't have the login settings that the approval "+
-			"rule of the key %s pins; log in again", rule.Key)
+		return errs.Errorf(errs.ApprovalNotAllowed, "your token was issued under different login settings than the "+
+			"approval rule of the key %s requires; log in again", rule.Key)
 	}
 	return errs.Errorf(errs.ApprovalNotAllowed, "the settings of auth/%s or its role %s have changed since the "+
 		"approval rule of the key %s pinned them; put the old settings back, or ask the approvers to accept the "+

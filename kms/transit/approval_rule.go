@@ -134,14 +134,17 @@ func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cm
 	switch r := cmd.Rule; {
 	case request == nil && r != nil && r.AuthMount == old.AuthMount && r.Role == old.Role && r.Trust != old.Trust:
 		return errs.Errorf(errs.ApprovalRequired, "the settings of auth/%s or its role %s have changed since the "+
-			"approval rule of the key %s was written, and trusting the new ones needs approval; put the old settings "+
-			"back, or ask for exactly this change", authPath(c.View.State, r.AuthMount), r.Role, old.Key)
+			"approval rule of the key %s was written, and trusting the new ones needs approval; "+
+			"put the old settings back, or request this change with 'signet approval rule request'",
+			authPath(c.View.State, r.AuthMount), r.Role, old.Key)
 	case request == nil && r != nil && r.ChangesRequester(&old.Rule):
 		return errs.Errorf(errs.ApprovalRequired, "this changes which logins the key %s trusts to ask and sign, "+
-			"which needs approval; ask for exactly this change, and repeat it once it is approved", old.Key)
+			"which needs approval; request this change with 'signet approval rule request', "+
+			"and repeat it once it is approved", old.Key)
 	case request == nil:
 		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
-			"approval; ask for exactly this change, and repeat it once it is approved", old.Key)
+			"approval; request this change with 'signet approval rule request', and repeat it once it is approved",
+			old.Key)
 	}
 	cmd.ID = request.ID
 	noteApproved(a, c.View.State, request)

@@ -208,10 +208,12 @@ func (it *Item) checkedInput(field, verb string) ([]byte, error) {
 }
 
 // wantBase64 ends the error for a binary field that does not decode.
-const wantBase64 = "send standard base64 with padding, as the base64 command prints it: not the text itself, and not base64url, which has - and _"
+const wantBase64 = "send standard base64 with padding, as the base64 command prints it, " +
+	"rather than plain text or base64url"
 
 // wrongType returns the error for an operation that keys of type t cannot do. It names the types that can.
 func wrongType(t keystate.KeyType, purpose string, can func(keystate.KeyType) bool) error {
 	able := slices.DeleteFunc(keystate.KeyTypes(), func(t keystate.KeyType) bool { return !can(t) })
-	return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s; that needs a key of one of the types %v", t, purpose, able)
+	return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s; use one of the key types %v",
+		t, purpose, able)
 }

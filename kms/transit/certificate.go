@@ -82,7 +82,7 @@ func noteCertificate(a *gate.Admission, der []byte) {
 // SetCertificate it takes a leaf with CA:TRUE, which 'openssl req -x509' sets and partners ignore. Error: errs.BadRequest.
 func ChainFor(c *node.Call, a *gate.Admission, v *keystate.KeyVersion, text string) ([][]byte, error) {
 	if !v.Type.Asymmetric() {
-		return nil, errs.Errorf(errs.BadRequest, "a shared secret has no certificate")
+		return nil, errs.Errorf(errs.BadRequest, "a symmetric key can't have a certificate")
 	}
 	chain, err := pemBlocks("certificate", text, keystate.MaxCertificates, "CERTIFICATE")
 	if err != nil {
@@ -93,7 +93,7 @@ func ChainFor(c *node.Call, a *gate.Admission, v *keystate.KeyVersion, text stri
 		return nil, err
 	}
 	if !bytes.Equal(certs[0].RawSubjectPublicKeyInfo, v.Public) {
-		return nil, errs.Errorf(errs.BadRequest, "'certificate' is for another key than that of version %d", v.Number)
+		return nil, errs.Errorf(errs.BadRequest, "'certificate' doesn't match the public key of version %d", v.Number)
 	}
 	warnOfChain(c, certs)
 	noteCertificate(a, chain[0])
@@ -125,7 +125,8 @@ func checkChain(chain [][]byte, public []byte, mayBeCA bool) (certs []*x509.Cert
 	size := 0
 	for i, der := range chain {
 		if size += len(der); size > maxChain || i >= keystate.MaxCertificates {
-			return nil, errs.Errorf(errs.BadRequest, "a certificate chain has at most %d certificates and %d KiB", keystate.MaxCertificates, maxChain>>10)
+			return nil, errs.Errorf(errs.BadRequest, "a certificate chain can have at most %d certificates and %d KiB",
+				keystate.MaxCertificates, maxChain>>10)
 		}
 		cert, err := x509.ParseCertificate(der)
 		if err != nil {
@@ -202,7 +203,8 @@ func (s *Service) ExportCertificates(c *node.Call, ref KeyRef, r VersionRange) (
 			out.Keys[strconv.Itoa(int(v.Number))] = ChainPEM(v.Certificates)
 		}
 		if len(out.Keys) == 0 {
-			return errs.Errorf(errs.BadRequest, "no selected version of the key %s is in use and has a certificate chain; store one with set-certificate", k.Name)
+			return errs.Errorf(errs.BadRequest, "none of the selected versions of the key %s is usable and has a "+
+				"certificate chain; add one with 'signet key set-certificate'", k.Name)
 		}
 		return nil
 	})

@@ -95,10 +95,13 @@ func explainCiphertext(k *keystate.Key, err error) error {
 	switch {
 	case !errors.Is(err, keyring.ErrCiphertext):
 	case k.Type.RSA():
-		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: it was altered or is no ciphertext, belongs to another key, mount or key version, "+
-			"or was not padded with oaep and SHA-256 for both the digest and MGF1 (Java uses SHA-1 for MGF1 unless it gets an OAEPParameterSpec)")
+		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: check that it is unmodified, "+
+			"that this key, mount, and key version encrypted it, "+
+			"and that it uses OAEP with SHA-256 for both the digest and MGF1 (Java uses SHA-1 for MGF1 unless it "+
+			"gets an OAEPParameterSpec)")
 	case k.Derived:
-		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: it was altered or is no ciphertext, or it belongs to another key, mount or key version, another context or other associated data")
+		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: check that it is unmodified, "+
+			"and that the key, mount, key version, context, and associated data are the ones that encrypted it")
 	}
 	return err
 }

@@ -28,7 +28,8 @@ func fitExtensions(c *node.Call, t keystate.KeyType, attributes []asn1.RawValue)
 			const keyEncipherment, dataEncipherment = 2, 3
 			var usage asn1.BitString
 			if _, err := asn1.Unmarshal(e.Value, &usage); err == nil && !t.RSA() && usage.At(keyEncipherment)+usage.At(dataEncipherment) != 0 {
-				c.Warn("the template's key usage has keyEncipherment or dataEncipherment, which a key of type " + string(t) + " cannot do; a CA may refuse the request")
+				c.Warn("the template's key usage has keyEncipherment or dataEncipherment, which a key of type " +
+					string(t) + " doesn't support; a CA may reject the request")
 			}
 		}
 		return false

@@ -34,7 +34,8 @@ func CheckTokenKey(st *state.State, k *keystate.Key) error {
 	if err := errs.First(CheckUsable(k), checkRuleAllows(st, k, pass.Decrypt, false)); err != nil || !k.Derived {
 		return err
 	}
-	return errs.Errorf(errs.KeyTypeUnsupported, "the key %s is derived, and tokens have no context: use a key that is not derived", k.Name)
+	return errs.Errorf(errs.KeyTypeUnsupported,
+		"the key %s can't encrypt tokens because it is derived; use a key that is not derived", k.Name)
 }
 
 // checkContext requires a context if k is derived. As in Vault, other keys ignore a context, but

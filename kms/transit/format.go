@@ -68,11 +68,11 @@ func explainPrefix(text string) string {
 	case strings.Contains(text, resultPrefix):
 		return "there are quotes, invisible characters or other text before vault:v: send the value alone"
 	case strings.HasPrefix(text, "dmF1bHQ6d"):
-		return "the value was encoded in base64 once more: send it as it was returned, beginning with vault:v"
+		return "the value was base64-encoded twice: send it as it was returned, beginning with vault:v"
 	case strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") >= 2:
-		return "this is a JWT, which jwt/verify and jwt/decrypt take"
+		return "this is a JWT; send it to jwt/verify or jwt/decrypt"
 	case strings.HasPrefix(text, "sgo."):
-		return "this is an opaque access token, which jwt/verify takes"
+		return "this is an opaque access token; send it to jwt/verify"
 	}
 	return "send the whole value, which begins with vault:v; for one that was made elsewhere, put vault:v1: before its base64, with the key's version in place of 1"
 }
@@ -86,9 +86,9 @@ func explainEncoding(encoded string, jws bool, kind *errs.Error) string {
 	case jws && strings.ContainsAny(encoded, "+/="):
 		return "marshaling_algorithm=jws takes base64url without padding, and this is standard base64: omit it, unless the signature was made with it"
 	case !jws && notURL == nil && kind == errs.BadSignature:
-		return "it is cut off, or was made with marshaling_algorithm=jws, which must then be set here too"
+		return "it may be truncated; if it was signed with marshaling_algorithm=jws, set that option here too"
 	case !jws && strings.ContainsAny(encoded, "-_"):
 		return "it is base64url: send standard base64 with padding"
 	}
-	return "it is cut off or altered, or has lost its padding"
+	return "it is truncated or altered, or has lost its padding"
 }

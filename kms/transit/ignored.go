@@ -34,8 +34,9 @@ func warnOfHMACContext(c *node.Call, items []Item) {
 // warnOfCipherOptions covers an item of encrypt, decrypt, rewrap or datakey. Only decrypt gets here with a nonce.
 func warnOfCipherOptions(c *node.Call, k *keystate.Key, it *Item) {
 	warnOfContext(c, k, it.Context)
-	warnIgnored(c, (it.EncryptPadding != "" || it.DecryptPadding != "") && !k.Type.RSA(), "the padding scheme", "only RSA keys take one")
-	warnIgnored(c, len(it.Nonce.Bytes) > 0, "nonce", "a ciphertext holds its own")
+	warnIgnored(c, (it.EncryptPadding != "" || it.DecryptPadding != "") && !k.Type.RSA(), "the padding scheme",
+		"it applies only to RSA keys")
+	warnIgnored(c, len(it.Nonce.Bytes) > 0, "nonce", "the ciphertext already contains its nonce")
 }
 
 // warnOfSignOptions covers the options of a signature by a key of type t.
@@ -67,14 +68,15 @@ func warnOfUpsertOptions(c *node.Call, k *keystate.Key, o UpsertOptions) {
 // warnOfNewKeyOptions covers a request to create or import a key of type t.
 func warnOfNewKeyOptions(c *node.Call, t keystate.KeyType, r *wire.KeyCreateRequest) {
 	context, err := r.Context.Value()
-	warnIgnored(c, len(context) > 0 || err != nil, "context", "a key stores none; a derived key takes one with each use")
-	warnIgnored(c, r.ParameterSet.Value != "" && !t.MLDSA(), "parameter_set", "only the type ml-dsa has one")
+	warnIgnored(c, len(context) > 0 || err != nil, "context",
+		"a context isn't stored with the key; send it each time you use a derived key")
+	warnIgnored(c, r.ParameterSet.Value != "" && !t.MLDSA(), "parameter_set", "it applies only to keys of type ml-dsa")
 	warnOfFraction(c, r.AutoRotatePeriod)
 }
 
 func warnOfFraction(c *node.Call, period wire.Duration) {
 	if whole := period.Value.Truncate(time.Second); whole != period.Value {
-		c.Warn("auto_rotate_period counts whole seconds, and was cut to " + whole.String())
+		c.Warn("auto_rotate_period was rounded down to whole seconds: " + whole.String())
 	}
 }
 

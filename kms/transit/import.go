@@ -131,7 +131,8 @@ func checkNotDuplicate(c *node.Call, at VersionID, public []byte) (err error) {
 	}
 	c.View.EachVersion(k, func(v *keystate.KeyVersion) {
 		if string(v.Public) == string(public) {
-			err = errs.Errorf(errs.BadRequest, "this key is version %d of %s already, which is %s", v.Number, k.Name, v.State)
+			err = errs.Errorf(errs.BadRequest, "this key was already imported as version %d of %s, which is %s",
+				v.Number, k.Name, v.State)
 		}
 	})
 	return err

@@ -66,7 +66,8 @@ func versionToComplete(c *node.Call, k *keystate.Key, req *wire.KeyImportVersion
 	case err != nil:
 		return nil, err
 	case !v.PublicOnly():
-		return nil, errs.Errorf(errs.BadRequest, "version %d has its private key and cannot be updated; omit 'version' to add a version", v.Number)
+		return nil, errs.Errorf(errs.BadRequest,
+			"version %d already has a private key and cannot be updated; omit 'version' to add a version", v.Number)
 	case !hasCiphertext(req.KeyImport):
 		return nil, errs.Errorf(errs.BadRequest, "version %d has a public key already; send its private key as 'ciphertext', or omit 'version' to add a version", v.Number)
 	}
@@ -102,7 +103,8 @@ func pemBlocks(field, text string, most int, labels ...string) (blocks [][]byte,
 	}
 	all := savedtext.PEM([]byte(text))
 	if bytes.Contains(all, []byte("PRIVATE KEY-----")) {
-		return nil, errs.Errorf(errs.BadRequest, "'%s' holds a private key, which was not stored; send only the %s blocks", field, labels[0])
+		return nil, errs.Errorf(errs.BadRequest,
+			"'%s' contains a private key, which was not stored; send only the %s blocks", field, labels[0])
 	}
 	for block, rest := pem.Decode(all); block != nil && slices.Contains(labels, block.Type); block, rest = pem.Decode(rest) {
 		blocks = append(blocks, block.Bytes)
@@ -126,7 +128,7 @@ func explainPEM(text []byte, wanted []string) string {
 		{"PKCS7", "a PKCS #7 bundle: convert it with 'openssl pkcs7 -print_certs'"},
 	} {
 		if !slices.Contains(wanted, other[0]) && bytes.Contains(text, []byte("-----BEGIN "+other[0]+"-----")) {
-			return "; it holds " + other[1]
+			return "; it contains " + other[1]
 		}
 	}
 	return ""

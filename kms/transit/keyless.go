@@ -90,7 +90,8 @@ func (s Keyless) Random(c *node.Call, mount, source string, items []Item, batch 
 			}
 			if total > MaxRandomBatch {
 				return errs.InField("batch_input", errs.Errorf(errs.BadRequest,
-					"more than %d random bytes in all; ask for them in several requests", MaxRandomBatch))
+					"the batch requests more than %d random bytes in total; split it into several requests",
+					MaxRandomBatch))
 			}
 			a.Record.Fields = map[string]string{"bytes": fmt.Sprint(total)}
 			return nil

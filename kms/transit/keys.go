@@ -83,7 +83,9 @@ func checkUnbound(k *keystate.Key) error {
 	if k.Issuer == "" {
 		return nil
 	}
-	return errs.Errorf(errs.KeyBound, "the key %s serves the issuer %s and cannot be used or changed through transit; see jwt/issuers/%s", k.Name, k.Issuer, k.Issuer)
+	return errs.Errorf(errs.KeyBound,
+		"the key %s belongs to the issuer %s and cannot be used or changed through transit; see jwt/issuers/%s",
+		k.Name, k.Issuer, k.Issuer)
 }
 
 // checkVisible returns errs.NotFound if k is deleted. Unlike CheckUsable it accepts issuer keys,

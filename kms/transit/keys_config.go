@@ -42,7 +42,7 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	warnOfFraction(c, req.AutoRotatePeriod)
 	out, err := describeAfterWrite(c, ref, result)
 	if err == nil && req.MinDecryptionVersion.Set && req.MinDecryptionVersion.Value == 0 {
-		c.Warnf("versions count from 1: min_decryption_version 0 was taken as %d", out.MinDecryption)
+		c.Warnf("versions start at 1, so min_decryption_version was set to %d instead of 0", out.MinDecryption)
 	}
 	return out, err
 }
@@ -76,7 +76,8 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 		}
 		if m.from.Value < 0 || m.from.Value > int64(k.SignerNumber()) {
 			return nil, errs.InField(m.name,
-				errs.Errorf(errs.BadRequest, "%s must be between 0 and %d, the version that signs and encrypts now, not %d", m.name, k.SignerNumber(), m.from.Value))
+				errs.Errorf(errs.BadRequest, "%s must be between 0 and the current version (%d), not %d",
+					m.name, k.SignerNumber(), m.from.Value))
 		}
 		n := uint32(m.from.Value)
 		*m.to, changed[m.name] = &n, fmt.Sprint(n)

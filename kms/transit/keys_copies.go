@@ -60,7 +60,7 @@ func nameCopies(c *node.Call, st *state.State, copies []*keystate.KeyVersion, mo
 		names = append(names[:errs.MaxNamed], fmt.Sprintf("%d more", more))
 	}
 	if unnamed > 0 {
-		names = append(names, fmt.Sprintf("%d that you may not read", unnamed))
+		names = append(names, fmt.Sprintf("%d that you don't have permission to read", unnamed))
 	}
 	return strings.Join(names, ", ")
 }

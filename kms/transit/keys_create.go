@@ -66,7 +66,8 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	if !exists {
 		warnOfNewKeyOptions(c, typ, &req)
 		if ref.Name == "config" || ref.Name == "rotate" {
-			c.Warn("this created a key named " + ref.Name + "; the endpoint of that name is keys/NAME/" + ref.Name + ", and the mount's settings are at config/keys")
+			c.Warn("this created a key named " + ref.Name + "; if you meant to change an existing key, use keys/NAME/" +
+				ref.Name + ", and for the mount's settings, use config/keys")
 		}
 		WarnOfLostName(c, mount, ref.Name)
 	}

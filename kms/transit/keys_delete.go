@@ -150,11 +150,12 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 func checkTrim(k *keystate.Key, to int64) error {
 	switch {
 	case to <= 0:
-		return errs.Errorf(errs.BadRequest, "min_available_version is missing or not positive")
+		return errs.Errorf(errs.BadRequest, "min_available_version is required, and must be at least 1")
 	case to < int64(k.MinAvailable):
 		return errs.Errorf(errs.BadRequest, "min_available_version is already %d and cannot be lowered: trimming is permanent", k.MinAvailable)
 	case k.MinEncryption == 0:
-		return errs.Errorf(errs.BadRequest, "min_available_version needs min_encryption_version to be set: with 0 any version may still encrypt and sign")
+		return errs.Errorf(errs.BadRequest,
+			"set min_encryption_version before you trim; while it is 0, any version can still encrypt and sign")
 	case to > int64(k.MinDecryption), to > int64(k.MinEncryption):
 		return errs.Errorf(errs.BadRequest, "min_available_version must be at most min_decryption_version (%d) and min_encryption_version (%d); raise those first", k.MinDecryption, k.MinEncryption)
 	}
@@ -185,7 +186,7 @@ func (s *Service) DestroyDue(ctx context.Context, now int64) {
 			})
 		}
 		if err != nil {
-			s.log.Warn("could not destroy a deleted key that is due, trying again", "key", k.Name, "error", err)
+			s.log.Warn("scheduled key destruction failed; retrying", "key", k.Name, "error", err)
 			return
 		}
 		s.Evict(k.Mount, k.Name)

@@ -38,12 +38,14 @@ func checkLabels(l *wire.KeyLabels) error {
 		case len(text) > limit || strings.ContainsFunc(text, unicode.IsControl):
 			return errs.Errorf(errs.BadRequest, "%s must be one line of at most %d bytes", what, limit)
 		case gate.LooksSecret(text):
-			return errs.Errorf(errs.BadRequest, "%s looks like a token or a share, and is stored and shown in clear", what)
+			return errs.Errorf(errs.BadRequest,
+				"%s looks like a token or a share, and would be stored and shown in plaintext", what)
 		}
 		return nil
 	}
 	if _, unnamed := tagsOf(l)[""]; unnamed || len(tagsOf(l)) > maxTags {
-		return errs.InField("tags", errs.Errorf(errs.BadRequest, "a key has at most %d tags, each with a name", maxTags))
+		return errs.InField("tags", errs.Errorf(errs.BadRequest,
+			"a key can have at most %d tags, and each tag needs a name", maxTags))
 	}
 	for name, value := range tagsOf(l) {
 		if err := errs.First(check("a tag's name", name, maxTagName), check("a tag's value", value, maxTagValue)); err != nil {
@@ -73,6 +75,7 @@ func changeLabels(cmd *keystate.ConfigKey, l *wire.KeyLabels, changed map[string
 func warnOfKeptLabels(c *node.Call, old *keystate.Key, l *wire.KeyLabels) {
 	kept := old.Labelled()
 	if l.Description.Set && l.Description.Value != kept.Description || l.Owner.Set && l.Owner.Value != kept.Owner || l.Tags != nil && !maps.Equal(tagsOf(l), kept.Tags) {
-		c.Warn("the key keeps its description, owner and tags; change them at keys/" + old.Name + "/config, or with 'signet key config'")
+		c.Warn("the existing key's description, owner, and tags weren't changed; change them at keys/" + old.Name +
+			"/config, or with 'signet key config'")
 	}
 }

@@ -267,7 +267,7 @@ func describeAfterWrite(c *node.Call, ref KeyRef, result any) (KeyInfo, error) {
 // first is the oldest version that could have been shown.
 func warnOmitted(c *node.Call, i KeyInfo, first uint32) {
 	if len(i.Versions) > 0 && i.Versions[0].Number > first {
-		c.Warn(fmt.Sprintf("this shows the versions from %d on; read the key with ?after=%d for those from %d on",
+		c.Warn(fmt.Sprintf("only versions %d and later are shown; read the key with ?after=%d to start at version %d",
 			i.Versions[0].Number, first-1, first))
 	}
 }

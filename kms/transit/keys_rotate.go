@@ -117,6 +117,6 @@ func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *keystate
 		_, err = s.rotate(ctx, c, KeyRef{Mount: mount, Name: k.Name}, k)
 	}
 	if err != nil {
-		s.log.Warn("could not rotate a key that is due, trying again", "key", k.Name, "error", err)
+		s.log.Warn("automatic key rotation failed; retrying", "key", k.Name, "error", err)
 	}
 }

@@ -83,7 +83,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		}
 		switch n := req.Version.Value; {
 		case n <= 0:
-			return nil, errs.Errorf(errs.BadRequest, "'version' is missing or not positive")
+			return nil, errs.Errorf(errs.BadRequest, "'version' is required, and must be at least 1")
 		case n > int64(k.Latest):
 			return nil, errs.Errorf(errs.VersionTooNew, "the key %s has no version %d yet; the latest is %d", k.Name, n, k.Latest)
 		case n < int64(k.MinAvailable):

@@ -16,12 +16,15 @@ func explainMissing(c *node.Call, mount, name string, notFound error) error {
 	if notFound == nil || c.View.LostKey(mount, name) == nil {
 		return notFound
 	}
-	return fmt.Errorf("%w; it was lost when the cluster was rebuilt, and a later backup brings it back unless a new key takes its name", notFound)
+	return fmt.Errorf("%w; it was lost in disaster recovery; to get it back, "+
+		"restore a later backup before you reuse its name", notFound)
 }
 
 // WarnOfLostName warns if the key or issuer that the call has just created took the name of a lost one.
 func WarnOfLostName(c *node.Call, mount, name string) {
 	if t := c.View.Tombstone(mount, name); t != nil && t.Lost != nil {
-		c.Warnf("this is not the %s that was lost when the cluster was rebuilt, and no backup can bring that back here any more; to use it, rebuild a separate cluster from a later backup", name)
+		c.Warnf("this replaces the %s that was lost in disaster recovery, "+
+			"which can no longer be restored into this cluster; if you need the lost one, "+
+			"restore a later backup into a separate cluster", name)
 	}
 }

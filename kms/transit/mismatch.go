@@ -24,9 +24,11 @@ const maxRetried = 1 << 20
 func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyring.Options, input, sig []byte) {
 	if !o.Fits(v.Type, sig) {
 		if o.JWS = !o.JWS; o.Fits(v.Type, sig) {
-			c.Warn("the signature has the form of the other marshaling_algorithm: asn1 is DER in base64, and jws is R and S in base64url without padding")
+			c.Warn("the signature seems to use the other marshaling_algorithm: asn1 is DER in base64, " +
+				"and jws is R and S in base64url without padding")
 		} else {
-			c.Warn(fmt.Sprintf("a value of %d bytes in this form is no signature by a key of type %s: it is cut off, of another key, or a ciphertext or an hmac", len(sig), v.Type))
+			c.Warn(fmt.Sprintf("this value (%d bytes) can't be a signature from a key of type %s; "+
+				"check that it is complete, comes from this key, and isn't a ciphertext or an HMAC", len(sig), v.Type))
 		}
 		return
 	}
@@ -66,7 +68,8 @@ func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyr
 // explainInvalidHMAC warns if mac, which did not verify, is not as long as the output of h.
 func explainInvalidHMAC(c *node.Call, h keyring.Hash, mac []byte) {
 	if size := len(h.Sum(nil)); len(mac) != size {
-		c.Warn(fmt.Sprintf("the hmac has %d bytes, and %s gives %d: it was made with another hash_algorithm, is cut off, or is a signature or a ciphertext", len(mac), h, size))
+		c.Warn(fmt.Sprintf("the HMAC has %d bytes, but %s produces %d; check hash_algorithm, "+
+			"and that the value is complete and isn't a signature or a ciphertext", len(mac), h, size))
 	}
 }
 

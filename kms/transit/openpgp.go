@@ -153,7 +153,8 @@ func putOpenPGP(c *node.Call, k *keystate.Key, cert *pgp.Certificate, revocation
 	case !primary && revocation != nil:
 		return nil, errs.Invalid("revocation", "must be omitted, because the key %s is only a subkey", k.Name)
 	case count > max(maxOpenPGPVersions, len(current)):
-		return nil, badOpenPGP("at most %d versions of a key can have one; trim old versions, or use a new key", maxOpenPGPVersions)
+		return nil, badOpenPGP("at most %d versions of a key can have a certificate; trim old versions, "+
+			"or use a new key", maxOpenPGPVersions)
 	}
 	return cmd, nil
 }

@@ -52,7 +52,8 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 			return nil, err
 		}
 		if name := req.Name.Value; name != "" && name != b.Key.Name {
-			return nil, errs.Errorf(errs.BadRequest, "the key's new name belongs in the path, where policies see it: use restore/NAME")
+			return nil, errs.Errorf(errs.BadRequest, "to restore the key under a new name, "+
+				"put the name in the path so that policies apply to it: use restore/NAME")
 		}
 		if !storesSecretSums(c) {
 			for i := range b.Versions {
@@ -107,7 +108,7 @@ func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission
 		},
 	})
 	if err != nil && errors.Is(err, ctx.Err()) {
-		return nil, errs.Errorf(errs.Busy, "the backup was not read in time; nothing was done, try again")
+		return nil, errs.Errorf(errs.Busy, "timed out while reading the backup; nothing was changed, so try again")
 	}
 	return b, err
 }
@@ -141,7 +142,9 @@ func checkSameKey(c *node.Call, b *keystate.KeyBackup, own *keystate.Key) error 
 	k := &b.Key
 	if lost := c.View.LostKey(k.Mount, k.Name); lost != nil && k.MinAvailable <= lost.Key.Latest {
 		if why := b.LostConflict(lost); why != "" {
-			return errs.Errorf(errs.BadRequest, "a key named %s was lost when the cluster was rebuilt, and only that key can have its version numbers up to %d: %s; restore a later backup of the cluster, or this backup under another name", k.Name, lost.Key.Latest, why)
+			return errs.Errorf(errs.BadRequest, "a key named %s was lost in disaster recovery, "+
+				"and versions up to %d are reserved for it: %s; restore a later backup of the cluster, "+
+				"or this backup under another name", k.Name, lost.Key.Latest, why)
 		}
 	}
 	if own == nil {
@@ -152,7 +155,9 @@ func checkSameKey(c *node.Call, b *keystate.KeyBackup, own *keystate.Key) error 
 		return errs.Errorf(errs.BadRequest, "force only adds to an earlier copy of the same key, and cannot overwrite the key %s: %s; restore the backup under another name", k.Name, why)
 	}
 	if change := b.Unproven(own, version); change != "" {
-		return errs.Errorf(errs.BadRequest, "the backup has only public keys in common with the key %s, which anyone may know, so it cannot %s; use the key's import_version, set-certificate or config endpoint, or restore the backup under another name", k.Name, change)
+		return errs.Errorf(errs.BadRequest, "only the backup's public keys match the key %s, "+
+			"which doesn't prove that it is the same key, so the backup cannot %s; use the key's import_version, "+
+			"set-certificate or config endpoint, or restore the backup under another name", k.Name, change)
 	}
 	return nil
 }
@@ -173,9 +178,10 @@ func lostWarnings(c *node.Call, b *keystate.KeyBackup) []string {
 	if count == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("lost versions that are back, in the states that they had: %d", count)
+	text := fmt.Sprintf("lost versions restored to their previous states: %d", count)
 	if k.Type.ShortNonce() && !k.Convergent {
-		text += "; they only decrypt, because their number of encryptions is unknown: rotate the key"
+		text += "; they can only decrypt because their encryption counts are unknown, " +
+			"so rotate the key to encrypt again"
 	}
 	return []string{text}
 }
@@ -197,9 +203,11 @@ func dropBadChains(b *keystate.KeyBackup) (dropped int) {
 // restoredKeyWarnings lists how every restored key like k differs from Vault's. It needs no backup, so
 // a request that is repeated under an idempotency key gets these warnings too.
 func restoredKeyWarnings(k *keystate.Key) []string {
-	out := []string{"exportable and allow_plaintext_backup are now false: private keys never leave the server; destroy the backup, which holds them in clear"}
+	out := []string{"exportable and allow_plaintext_backup are now false: private keys never leave the server; " +
+		"destroy the backup, which contains them in plaintext"}
 	if k.Type.ShortNonce() && !k.Convergent { // convergent keys are not counted
-		out = append(out, "Vault does not count encryptions, so 2^30 of the safe 2^32 are assumed for each version; rotate the key once no client uses Vault")
+		out = append(out, "Vault does not count encryptions, so Signet assumes that each version has used 2^30 of "+
+			"its limit of 2^32; rotate the key once no client uses Vault")
 	}
 	return out
 }

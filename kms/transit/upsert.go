@@ -102,7 +102,9 @@ func checkUpsertAllowed(c *node.Call, ref KeyRef) error {
 	case err != nil:
 		return err
 	case c.View.LostKey(m.UUID, ref.Name) != nil: // any client's request would otherwise end the lost key
-		return errs.Errorf(errs.KeyNotFound, "encryption key not found; it was lost when the cluster was rebuilt, so encrypt does not create it: restore a later backup, or create the key to give up the lost one")
+		return errs.Errorf(errs.KeyNotFound, "encryption key not found; it was lost in disaster recovery, "+
+			"so it isn't created automatically; restore a later backup, "+
+			"or create the key yourself to abandon the lost one")
 	case m.Upsert:
 		return nil
 	}

@@ -58,15 +58,20 @@ func (it *Item) producingVersion(c *node.Call, k *keystate.Key, purpose string) 
 func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.Error) (*keystate.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
-		return nil, errs.Errorf(errs.VersionTooNew, "%s: version is too new: it names version %d and the latest of the key %s is %d, so it was made by another key, mount or cluster", kind.Error(), number, k.Name, k.Latest)
+		return nil, errs.Errorf(errs.VersionTooNew, "%s: version is too new: it uses version %d, "+
+			"but the latest version of the key %s is %d, so it was made by another key, mount or cluster",
+			kind.Error(), number, k.Name, k.Latest)
 	case number < k.MinAvailable:
-		return nil, errs.Errorf(errs.VersionTooOld, "%v: version %d is erased, and the oldest of the key %s is %d", errs.VersionTooOld, number, k.Name, k.MinAvailable)
+		return nil, errs.Errorf(errs.VersionTooOld,
+			"%v: version %d was permanently deleted; the oldest version of the key %s is %d",
+			errs.VersionTooOld, number, k.Name, k.MinAvailable)
 	case number < k.MinDecryption:
-		advice := "lower that to accept it"
+		advice := "lower that setting with 'signet key config' to accept it"
 		if v := c.View.VersionOf(k, number); v != nil && !v.State.Accepts() {
 			advice = "lowering that is not enough, because the version is " + string(v.State)
 		}
-		return nil, errs.Errorf(errs.VersionTooOld, "%v: it names version %d, and min_decryption_version of the key %s is %d; %s",
+		return nil, errs.Errorf(errs.VersionTooOld,
+			"%v: it uses version %d, but min_decryption_version of the key %s is %d; %s",
 			errs.VersionTooOld, number, k.Name, k.MinDecryption, advice)
 	}
 	v, err := findVersion(c, k, number)

@@ -15,7 +15,7 @@ func versionStateError(c *node.Call, v *keystate.KeyVersion, purpose, advice str
 	c.NoteCompromised(v)
 	state := "is " + string(v.State)
 	if v.IsLost() {
-		state = "was lost when the cluster was rebuilt"
+		state = "was lost in disaster recovery"
 	}
 	return errs.Errorf(errs.VersionState, "version %d of the key %s %s and cannot be used for %s: %s",
 		v.Number, v.Name, state, purpose, advice)
@@ -25,7 +25,7 @@ func versionStateError(c *node.Call, v *keystate.KeyVersion, purpose, advice str
 func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
 	switch {
 	case v.IsLost():
-		return "restore a backup that has it"
+		return "restore a backup that contains it"
 	case v.State == keystate.Pending:
 		return pendingAdvice(c, k, v)
 	case v.State == keystate.Suspended && c.View.AwaitsEnable(v):

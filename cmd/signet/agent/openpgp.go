@@ -87,10 +87,10 @@ func (a *Agent) answerOpenPGP(ctx context.Context, body []byte) (response openPG
 func (a *Agent) checkServes(request openPGPRequest) error {
 	addresses := request.Source.Addresses
 	if len(addresses) > 0 && !slices.ContainsFunc(addresses, a.source.hasAddress) {
-		return errors.New("its SIGNET_ADDR differs from this command's")
+		return errors.New("the agent's SIGNET_ADDR differs from this command's")
 	}
 	if mount := strings.Trim(a.source.Mount, "/"); mount != strings.Trim(request.Source.Mount, "/") {
-		return fmt.Errorf("it serves only keys on the mount %s", mount)
+		return fmt.Errorf("the agent serves only keys on the mount %s", mount)
 	}
 
 	for _, k := range a.keys {
@@ -100,7 +100,7 @@ func (a *Agent) checkServes(request openPGPRequest) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("it wasn't started with --key %s", Ref{Name: request.Key, Version: request.Version})
+	return fmt.Errorf("the agent wasn't started with --key %s", Ref{Name: request.Key, Version: request.Version})
 }
 
 // pinOpenPGP keeps a key's OpenPGP version available if the key is pinned to another one.

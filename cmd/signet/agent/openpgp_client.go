@@ -50,10 +50,10 @@ func (c *OpenPGPClient) call(ctx context.Context, request openPGPRequest) (respo
 
 	body, err = c.exchange(ctx, slices.Concat([]byte(openPGPPrefix), body))
 	if err != nil {
-		return response, fmt.Errorf("it doesn't respond: %w", err)
+		return response, fmt.Errorf("the agent doesn't respond: %w", err)
 	}
 	if json.Unmarshal(body, &response) != nil {
-		return response, errors.New("its response has an unknown format; run the agent from the same release")
+		return response, errors.New("the agent's response has an unknown format; run the agent from the same release")
 	}
 	if response.Error != "" {
 		return response, errors.New(response.Error)

@@ -93,7 +93,8 @@ func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string,
 		withoutSum.SecretSum = nil
 		size += withoutSum.EncodedSize()
 		if size > maxRestored {
-			return nil, importError("the backup has %d versions, and one write has room for %d of them; %s", key.Latest-key.MinAvailable+1, len(out.Versions), trimInVault)
+			return nil, importError("the backup has %d versions, but only %d fit in one restore; %s",
+				key.Latest-key.MinAvailable+1, len(out.Versions), trimInVault)
 		}
 		out.Versions = append(out.Versions, *v)
 	}
@@ -116,7 +117,7 @@ func (s *session) restoreVersion(k *keystate.Key, n uint32, b *vaultBackup, blin
 	stated := e.spki(k.Type)
 	if e.publicOnly() {
 		if stated == nil || k.Derived {
-			return nil, importError("it has no key")
+			return nil, importError("the key material is missing")
 		}
 		g, err := ImportPublic(k.Type, stated)
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
-var errBadEntry = importError("its key is malformed, or its parts do not belong together")
+var errBadEntry = importError("its key material is malformed or inconsistent")
 
 // decoded returns the bytes of a base64 string, which the caller must wipe, or nil.
 func (s *backupSecret) decoded() (b []byte) {

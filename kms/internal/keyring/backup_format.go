@@ -90,7 +90,8 @@ func (s *backupSecret) UnmarshalJSON(raw []byte) error {
 // MaxBackupVersions is the most versions that a key backup may have.
 const MaxBackupVersions = 4096
 
-var errBackupVersions = importError("the backup has too many versions for one write, whose limit is %d; %s", MaxBackupVersions, trimInVault)
+var errBackupVersions = importError("the backup has too many versions to restore (the limit is %d); %s",
+	MaxBackupVersions, trimInVault)
 
 const trimInVault = "in Vault, rewrap old ciphertexts, trim the old versions with transit/keys/NAME/trim, and make a new backup"
 

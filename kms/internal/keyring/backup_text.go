@@ -23,7 +23,7 @@ func backupJSON(text []byte) ([]byte, error) {
 	encoded, rest := joinBase64(rest[max(at, 0):])
 	defer clear(encoded)
 	if bytes.Contains(rest, []byte(backupMarker)) {
-		return nil, importError("the text holds several backups; restore one at a time")
+		return nil, importError("the text contains several backups; restore one at a time")
 	}
 	out := make([]byte, base64.RawStdEncoding.DecodedLen(len(encoded)))
 	n, err := base64.RawStdEncoding.Decode(out, encoded)
@@ -39,7 +39,8 @@ func backupJSON(text []byte) ([]byte, error) {
 
 var (
 	errNoBackup      = importError("this is not a key backup of Vault or OpenBao; make one with 'vault read -field=backup transit/backup/NAME'")
-	errBackupDamaged = importError("the backup is cut off or altered; make it again with 'vault read -field=backup transit/backup/NAME'")
+	errBackupDamaged = importError("the backup is truncated or altered; " +
+		"make it again with 'vault read -field=backup transit/backup/NAME'")
 )
 
 // plainASCII returns a copy of text without NUL and non-ASCII bytes, which turns UTF-16 into ASCII and

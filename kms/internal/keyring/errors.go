@@ -27,7 +27,8 @@ var (
 	ErrDigestLength = errors.New("prehashed input has the wrong length")
 	// ErrCiphertext means that the ciphertext, the key version or the associated data is wrong.
 	// These cases are indistinguishable.
-	ErrCiphertext = errors.New("invalid ciphertext: unable to decrypt: it was altered or is no ciphertext, or it belongs to another key, mount or key version, or to other associated data")
+	ErrCiphertext = errors.New("invalid ciphertext: unable to decrypt: check that it is unmodified, " +
+		"and that the key, mount, key version, and associated data are the ones that encrypted it")
 )
 
 // JOSE errors.
@@ -47,20 +48,23 @@ var (
 // Errors about key material.
 var (
 	// ErrNoHMACKey means that the key version has no HMAC key, because an older build created it.
-	ErrNoHMACKey = errors.New("this key version was made before keys had an hmac key; rotate the key and use the new version")
+	ErrNoHMACKey = errors.New("this key version has no HMAC key because an older release created it; " +
+		"rotate the key and use the new version")
 	// ErrPublicOnly means that an operation needs the private key or the HMAC key of a version that
 	// has neither. It wraps ErrUnsupported.
 	ErrPublicOnly = fmt.Errorf("a key version that has only a public key %w this operation; import its private key with import_version", ErrUnsupported)
 	// ErrUnwrap is returned for every failure to unwrap an imported key. Distinguishing the causes
 	// would create a decryption oracle (Bleichenbacher 1998, Manger 2001).
-	ErrUnwrap = errors.New("the ciphertext does not unwrap: it was altered, is for the wrapping key of another mount or cluster, or was not wrapped " +
-		"with RSA-OAEP (hash_function for both the digest and MGF1) of an AES-256 key, followed by AES-KWP of the key to import")
+	ErrUnwrap = errors.New("can't unwrap the ciphertext; check that it is unmodified, " +
+		"that you used this mount's wrapping key, and that it consists of an AES-256 key encrypted with RSA-OAEP " +
+		"(hash_function for both the digest and MGF1), followed by your key wrapped with AES-KWP")
 	// ErrImport means that an imported key was decrypted but is not acceptable. It comes with a
 	// reason, which reveals at most the key's type and size.
-	ErrImport = errors.New("the key is not imported")
+	ErrImport = errors.New("can't import the key")
 	// ErrKeySize means that an HMAC key's size is outside MinKeySize to MaxKeySize, or that a size
 	// was given for another type.
-	ErrKeySize = fmt.Errorf("invalid key_size: keys of type hmac have %d to %d bytes, and other types take none: their size is part of the type, as in rsa-3072", MinKeySize, MaxKeySize)
+	ErrKeySize = fmt.Errorf("invalid key_size: it must be %d to %d bytes for an hmac key; omit it for other types, "+
+		"whose name includes the size, as in rsa-3072", MinKeySize, MaxKeySize)
 )
 
 // Errors that are not the client's fault.
@@ -68,10 +72,11 @@ var (
 	// ErrSealed means that the keyring has no barrier to decrypt keys with.
 	ErrSealed = errors.New("keyring is sealed: unseal the node first")
 	// ErrClosed means that a [Use], the handle for operations on a key, was called after Close.
-	ErrClosed = errors.New("the use of this key is closed: open another with a fresh pass")
+	ErrClosed = errors.New("internal error: a key was used after its operation had finished")
 	// ErrVersion means that the mount, key name or version number given for a key version is
 	// invalid.
-	ErrVersion = errors.New("a key version needs a mount without a slash, a name and a number from 1")
+	ErrVersion = errors.New("invalid key version: it needs a mount ID without slashes, a key name, " +
+		"and a version number of at least 1")
 	// ErrDamaged means that a version's sealed key, public key and type do not match, or that one
 	// of the keys is malformed.
 	ErrDamaged = errors.New("key version is damaged: its sealed key, public key and type do not match")

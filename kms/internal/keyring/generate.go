@@ -73,7 +73,7 @@ func checkNew(mount, name string, number uint32, typ keystate.KeyType) error {
 func generate(b *barrier.Barrier, v *keystate.KeyVersion, size int) (*Generated, error) {
 	h, err := newKeyset(v.Type, size)
 	if err != nil {
-		return nil, fmt.Errorf("making a %s key failed", v.Type)
+		return nil, fmt.Errorf("can't generate a key of type %s", v.Type)
 	}
 	return sealVersion(b, v, h)
 }

@@ -150,7 +150,9 @@ func doubtKey(t keystate.KeyType, raw []byte) string {
 	if what == "" || what == PlainText && t == keystate.HMAC {
 		return ""
 	}
-	return fmt.Sprintf("the %d bytes of the key are %s, and were imported as they are; unless the key's other users take them so too, %s, and import the key again", len(raw), what, remedy)
+	return fmt.Sprintf("the key's %d bytes are %s, and were imported without decoding; "+
+		"if your other systems don't use exactly these bytes as the key, %s, and import the key again",
+		len(raw), what, remedy)
 }
 
 // unwrap decrypts imported key material. The caller must wipe the result. Every failure returns

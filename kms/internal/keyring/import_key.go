@@ -76,19 +76,19 @@ func importPrivate(t keystate.KeyType, der []byte) (key.Key, error) {
 	switch x := parsed.(type) {
 	case *ecdsa.PrivateKey:
 		if x.Curve != curve(t) {
-			return nil, importError("it is an EC key on %s, and type is %s", x.Params().Name, t)
+			return nil, importError("it is an EC key on %s, but the requested type is %s", x.Params().Name, t)
 		}
 		d, err := x.Bytes()
 		defer clear(d)
 		if err != nil {
-			return nil, importError("its scalar is out of range")
+			return nil, importError("the EC private key is out of range for its curve")
 		}
 		k, err = tinkecdsa.NewPrivateKey(secretOf(d), 0, p.(*tinkecdsa.Parameters))
 		return k, maskTinkError(err)
 	case ed25519.PrivateKey:
 		defer clear(x)
 		if t != keystate.Ed25519 {
-			return nil, importError("it is an ed25519 key, and type is %s", t)
+			return nil, importError("it is an ed25519 key, but the requested type is %s", t)
 		}
 		seed := x.Seed()
 		defer clear(seed)
@@ -97,15 +97,16 @@ func importPrivate(t keystate.KeyType, der []byte) (key.Key, error) {
 	case *rsa.PrivateKey:
 		return importRSA(t, x, p)
 	}
-	return nil, importError("it uses another algorithm, and type is %s", t)
+	return nil, importError("its algorithm doesn't match the requested type, %s", t)
 }
 
 func importRSA(t keystate.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, error) {
 	switch {
 	case !t.RSA():
-		return nil, importError("it is an RSA key, and type is %s", t)
+		return nil, importError("it is an RSA key, but the requested type is %s", t)
 	case x.N.BitLen() != rsaBits(t):
-		return nil, importError("it is an RSA key of %d bits, and type is %s; the minimum is 2048 bits", x.N.BitLen(), t)
+		return nil, importError("it is an RSA key of %d bits, but the requested type is %s; the minimum is 2048 bits",
+			x.N.BitLen(), t)
 	case x.E != 65537:
 		return nil, importError("the RSA public exponent must be 65537")
 	case len(x.Primes) != 2:
@@ -113,7 +114,7 @@ func importRSA(t keystate.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key
 	case jose.HasROCAFingerprint(x.N):
 		return nil, importError("the RSA key comes from a flawed generator and can be factored (CVE-2017-15361): replace it")
 	case x.Validate() != nil:
-		return nil, importError("the parts of the RSA key do not belong together")
+		return nil, importError("the RSA key is damaged: its parameters are inconsistent")
 	}
 	public, err := rsassapss.NewPublicKey(x.N.Bytes(), 0, p.(*rsassapss.Parameters))
 	if err != nil {
@@ -129,15 +130,17 @@ func importSymmetric(t keystate.KeyType, raw []byte, shortest int) (key.Key, err
 	size := symmetricBytes(t)
 	switch {
 	case t == keystate.HMAC && len(raw) < shortest:
-		return nil, importError("it has %d bytes, and an hmac key must have %d to %d; to keep using this secret, "+
+		return nil, importError("it has %d bytes, but an hmac key must have %d to %d; to keep using this secret, "+
 			"pad it with zero bytes to %[2]d bytes (in the CLI, use --pad-secret), which doesn't change its HMACs, "+
 			"and rotate it soon, because a short secret is easier to guess", len(raw), shortest, MaxKeySize)
 	case t == keystate.HMAC && len(raw) > MaxKeySize:
-		return nil, importError("it has %d bytes, and an hmac key must have %d to %d%s", len(raw), shortest, MaxKeySize, mistakenSuffix(raw))
+		return nil, importError("it has %d bytes, but an hmac key must have %d to %d%s",
+			len(raw), shortest, MaxKeySize, mistakenSuffix(raw))
 	case t != keystate.HMAC && len(raw) != size:
-		return nil, importError("it has %d bytes, and a key of type %s has %d%s", len(raw), t, size, mistakenSuffix(raw))
+		return nil, importError("it has %d bytes, but a key of type %s must have %d%s",
+			len(raw), t, size, mistakenSuffix(raw))
 	case bytes.Count(raw, raw[:1]) == len(raw):
-		return nil, importError("all its bytes are the same")
+		return nil, importError("all its bytes are the same, so it isn't a random key")
 	}
 	if t == keystate.HMAC {
 		k, err := tinkHMAC(secretOf(raw))

@@ -39,18 +39,18 @@ func explainPublic(t keystate.KeyType, spki []byte) error {
 	switch k := parsed.(type) {
 	case *ecdsa.PublicKey:
 		if k.Curve != curve(t) {
-			return importError("it is an EC key on %s, and type is %s", k.Params().Name, t)
+			return importError("it is an EC key on %s, but the requested type is %s", k.Params().Name, t)
 		}
 	case *rsa.PublicKey:
 		if k.N.BitLen() != rsaBits(t) {
-			return importError("it is an RSA key of %d bits, and type is %s", k.N.BitLen(), t)
+			return importError("it is an RSA key of %d bits, but the requested type is %s", k.N.BitLen(), t)
 		}
 		if k.E != 65537 {
 			return importError("the RSA public exponent must be 65537")
 		}
 	case ed25519.PublicKey:
 		if t != keystate.Ed25519 {
-			return importError("it is an ed25519 key, and type is %s", t)
+			return importError("it is an ed25519 key, but the requested type is %s", t)
 		}
 	}
 	return importError("it is not a valid public key of type %s in DER (see 'openssl pkey -pubout')", t)

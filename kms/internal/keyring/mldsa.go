@@ -94,7 +94,7 @@ func importMLDSA(t keystate.KeyType, der []byte) (_ key.Key, isMLDSA bool, _ err
 	case err != nil:
 		return nil, true, importError("%v", err)
 	case x.Parameters != mldsaSet(t):
-		return nil, true, importError("it is an %s key, and type is %s", x.Parameters, t)
+		return nil, true, importError("it is an %s key, but the requested type is %s", x.Parameters, t)
 	}
 	signer := newMLDSASigner(x.Parameters, (*[mldsakey.SeedSize]byte)(x.Seed))
 	switch {

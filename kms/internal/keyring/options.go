@@ -87,7 +87,8 @@ func (o Options) CheckSign(t keystate.KeyType) error {
 		return ErrSHA1
 	}
 	if o.Salt == SaltEmpty && t.RSA() && !o.PKCS1v15 {
-		return fmt.Errorf("%w: empty only verifies; for a deterministic signature use signature_algorithm=pkcs1v15", ErrSalt)
+		return fmt.Errorf("%w: salt_length=empty can be used only to verify; "+
+			"for a deterministic signature use signature_algorithm=pkcs1v15", ErrSalt)
 	}
 	return nil
 }
@@ -97,7 +98,8 @@ func (o Options) CheckSign(t keystate.KeyType) error {
 func (o Options) checkSalt(t keystate.KeyType) error {
 	longest := rsaBits(t)/8 - o.Hash.std().Size() - 2
 	if o.Salt < SaltEmpty || int(o.Salt) > longest {
-		return fmt.Errorf("%w %d: %s with %s takes auto, hash or 1 to %d", ErrSalt, int(o.Salt), t, o.Hash.orDefault(), longest)
+		return fmt.Errorf("%w %d: for %s with %s, use auto, hash, or 1 to %d",
+			ErrSalt, int(o.Salt), t, o.Hash.orDefault(), longest)
 	}
 	return nil
 }
@@ -112,14 +114,17 @@ func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 		return o.Hash.Sum(input), nil
 	case o.Hash != HashNone:
 		if want := o.Hash.std().Size(); len(input) != want {
-			return nil, fmt.Errorf("%w: %d bytes, %s has %d; hash_algorithm must name the hash that made the input", ErrDigestLength, len(input), o.Hash.orDefault(), want)
+			return nil, fmt.Errorf("%w: it has %d bytes, but a %s digest has %d; "+
+				"set hash_algorithm to the hash that produced the input",
+				ErrDigestLength, len(input), o.Hash.orDefault(), want)
 		}
 		return input, nil
 	case t.RSA():
 		// PKCS #1 v1.5 padding takes at least 11 bytes of the modulus (RFC 8017, section 9.2). The
 		// input must fit in the rest and must not be empty.
 		if longest := rsaBits(t)/8 - 11; len(input) < 1 || len(input) > longest {
-			return nil, fmt.Errorf("%w: %d bytes, %s signs 1 to %d unhashed", ErrDigestLength, len(input), t, longest)
+			return nil, fmt.Errorf("%w: it has %d bytes, but %s can sign only 1 to %d bytes without hashing",
+				ErrDigestLength, len(input), t, longest)
 		}
 		return input, nil
 	}
@@ -129,7 +134,8 @@ func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 	case 28, 32, 48, 64:
 		return input, nil
 	}
-	return nil, fmt.Errorf("%w: %d bytes, a digest for %s has 28, 32, 48 or 64", ErrDigestLength, len(input), t)
+	return nil, fmt.Errorf("%w: it has %d bytes, but a digest for %s must have 28, 32, 48, or 64",
+		ErrDigestLength, len(input), t)
 }
 
 // Fits reports whether sig has the length and encoding of a signature by a key of type t.

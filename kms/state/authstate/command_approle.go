@@ -15,7 +15,7 @@ type PutAppRole struct {
 func (c *PutAppRole) Apply(tx *Txn) error {
 	r := c.Role
 	if r.Name == "" || r.RoleID == "" {
-		return stateerr.Corruptf("role lacks a name or role id")
+		return stateerr.Corruptf("role lacks a name or role ID")
 	}
 	old, exists := tx.approles.Get([]byte(r.Name))
 	if err := stored.CheckBasis(c.Basis, old); err != nil {
@@ -103,7 +103,7 @@ type CreateSecretID struct {
 func (c *CreateSecretID) Apply(tx *Txn) error {
 	s := c.SecretID
 	if len(s.Hash) != 32 || s.Accessor == "" || s.Uses < 0 {
-		return stateerr.Corruptf("secret id lacks a hash or accessor")
+		return stateerr.Corruptf("secret ID lacks a hash or accessor")
 	}
 	r, ok := tx.approles.Get([]byte(s.Role))
 	if err := stored.CheckBasis(c.Basis, r); err != nil {

@@ -38,7 +38,7 @@ func (tx *Txn) ApplicationSection() stored.Section {
 func (tx *Txn) AppRoleSection() stored.Section {
 	return stored.Records(tx.approles, func(r *AppRole) []byte { return []byte(r.Name) }, func(r *AppRole) error {
 		if _, repeated := tx.roleIDs.Insert([]byte(r.RoleID), r.Name); repeated {
-			return stateerr.Corruptf("two roles have the same role id")
+			return stateerr.Corruptf("two roles have the same role ID")
 		}
 		return nil
 	})

@@ -199,7 +199,7 @@ func (c *CreateJoinToken) Downgrade(uint64) stored.Command { return c }
 func (c *CreateJoinToken) Apply(tx *Txn) error {
 	t := c.Token
 	if t.ID == "" || len(t.Hash) != 32 || t.NodeID == "" && !t.Standing() {
-		return stateerr.Corruptf("join token lacks an id, hash or node id")
+		return stateerr.Corruptf("join token lacks an ID, hash, or node ID")
 	}
 	kept := slices.DeleteFunc(slices.Clone(tx.Membership.JoinTokens), func(o JoinToken) bool { return o.Expire <= tx.Time })
 	if len(kept) >= MaxJoinTokens {

@@ -49,10 +49,10 @@ type Consent struct {
 // Validate returns a *stateerr.Corruption if the consent cannot be stored.
 func (c *Consent) Validate() error {
 	if len(c.Family) != len(FamilyHash{}) {
-		return stateerr.Corruptf("a family's hash has %d bytes", len(c.Family))
+		return stateerr.Corruptf("a refresh token family's hash has the wrong length (%d bytes)", len(c.Family))
 	}
 	if len(c.SID) > MaxSID {
-		return stateerr.Corruptf("a sid has %d bytes", len(c.SID))
+		return stateerr.Corruptf("a login's sid is too long (%d bytes)", len(c.SID))
 	}
 	return c.Terms.Validate()
 }

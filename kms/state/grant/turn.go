@@ -19,7 +19,7 @@ type Turn struct {
 // Validate returns a *stateerr.Corruption if the turn is malformed.
 func (t *Turn) Validate() error {
 	if !t.valid() || len(t.Family) != len(FamilyHash{}) {
-		return stateerr.Corruptf("a turn lacks a subject, a client or a family")
+		return stateerr.Corruptf("a token refresh lacks a subject, a client, or a refresh token family")
 	}
 	return nil
 }

@@ -106,13 +106,13 @@ func (c *RevokeIssued) Validate() error {
 	for i := range c.Entries {
 		e := &c.Entries[i]
 		if len(e.ID) != len(revocation.ID{}) || e.Before < 0 || e.Before > MaxCutOff || e.Exp < 0 || e.Exp > MaxCutOff {
-			return stateerr.Corruptf("revocation has an invalid id or time")
+			return stateerr.Corruptf("revocation has an invalid ID or time")
 		}
 		if e.CutOff && e.Exp != 0 || !e.CutOff && e.Before != 0 {
 			return stateerr.Corruptf("revocation mixes token and revoked-before fields")
 		}
 		if e.CutOff != (revocation.KindOf(e.ID[0]) != revocation.KindToken) {
-			return stateerr.Corruptf("revocation id is of the wrong kind")
+			return stateerr.Corruptf("revocation ID is of the wrong kind")
 		}
 		if len(e.Grant)+len(e.Family) != 0 && (!e.CutOff || !grant.ValidTarget(e.Grant, e.Family)) {
 			return stateerr.Corruptf("revocation has an invalid grant or family")
@@ -169,7 +169,7 @@ func (*SpendIssued) ReplayResult(*Txn) any { return true }
 
 func (c *SpendIssued) Validate() error {
 	if len(c.ID) != len(revocation.ID{}) || revocation.KindOf(c.ID[0]) != revocation.KindToken || c.Exp <= 0 || c.Exp > MaxCutOff {
-		return stateerr.Corruptf("single-use token has an invalid id or expiry")
+		return stateerr.Corruptf("single-use token has an invalid ID or expiry")
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (b *KeyBackup) Conflict(own *Key, version func(number uint32) *KeyVersion) 
 	first, last := max(own.MinAvailable, k.MinAvailable), min(own.Latest, k.Latest)
 	switch {
 	case own.Type != k.Type:
-		return fmt.Sprintf("it has the type %s, and the backup has %s", own.Type, k.Type)
+		return fmt.Sprintf("it has the type %s, but the backup has %s", own.Type, k.Type)
 	case own.Derived != k.Derived || own.Convergent != k.Convergent:
 		return "it differs from the backup in derivation or convergent encryption"
 	case first > last:
@@ -61,7 +61,8 @@ func (b *KeyBackup) Conflict(own *Key, version func(number uint32) *KeyVersion) 
 	for n := first; n <= last; n++ {
 		switch v := version(n); {
 		case v != nil && v.IsLost() && v.LostKID == "":
-			return fmt.Sprintf("its version %d was lost, and the tombstones of that time cannot tell whether it is the one in the backup", n)
+			return fmt.Sprintf("its version %d was lost, and the tombstone file didn't record enough to match it "+
+				"with the one in the backup", n)
 		case v == nil || !v.restoredFrom(&b.Versions[n-k.MinAvailable]):
 			return fmt.Sprintf("its version %d is not the one in the backup", n)
 		}
@@ -104,7 +105,8 @@ func (b *KeyBackup) LostConflict(lost *LostKey) string {
 		return why
 	}
 	if b.Key.Latest > own.Latest && b.Unproven(&own, lost.Version) != "" {
-		return "the backup has only public keys in common with it, which anyone may know, and would add a version"
+		return "the backup would add a version, but only its public keys match, " +
+			"which doesn't prove that it is the same key"
 	}
 	return ""
 }

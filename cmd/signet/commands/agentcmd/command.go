@@ -149,7 +149,7 @@ func approvalsFor(
 		}})
 	}
 	if len(asks) == 0 {
-		c.Note("warning: none of the keys has an approval rule, so nobody was asked")
+		c.Note("warning: none of the keys has an approval rule, so no approval was requested")
 	}
 	return asks, nil
 }

@@ -63,7 +63,8 @@ OpenPGP signatures until you retire it.`,
 		}
 		warnOfShortTTL(c, k, *ttl, remote.Version())
 		if data.SigningVersion != remote.Version() {
-			c.Note(fmt.Sprintf("version %d keeps signing; when your verifiers have the new certificate, run: signet key state %s",
+			c.Note(fmt.Sprintf("version %d keeps signing until you retire it; "+
+				"when your verifiers have the new certificate, run: signet key state %s",
 				data.SigningVersion, k.Args(strconv.Itoa(data.SigningVersion), "retired")))
 		}
 		return printCertificates(c, data)

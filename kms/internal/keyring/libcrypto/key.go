@@ -15,7 +15,7 @@ import (
 
 var (
 	errSign    = errors.New("libcrypto could not sign")
-	errOptions = errors.New("only RSA-OAEP is decrypted")
+	errOptions = errors.New("only RSA-OAEP decryption is supported")
 )
 
 // key implements Key. libcrypto gets only well-formed requests. All others go to crypto/rsa, so that

@@ -24,7 +24,7 @@ func (l *library) selfTest() error {
 	std := selfTestKey()
 	k := l.open(std)
 	if k == nil {
-		return errors.New("it does not take a key")
+		return errors.New("it can't load the test key")
 	}
 	defer k.Close()
 	errs := []error{checkSignature(k, crypto.Hash(0))}
@@ -73,10 +73,10 @@ func checkSignature(k Key, opts crypto.SignerOpts) error {
 	sig, err := k.Sign(rand.Reader, digest, opts)
 	if _, isPSS := opts.(*rsa.PSSOptions); isPSS {
 		if err != nil || rsa.VerifyPSS(public, hash, digest, sig, &rsa.PSSOptions{SaltLength: k.Size() - hash.Size() - 2}) != nil {
-			return fmt.Errorf("no valid PSS signature with %s", hash)
+			return fmt.Errorf("it didn't produce a valid PSS signature with %s", hash)
 		}
 	} else if err != nil || rsa.VerifyPKCS1v15(public, hash, digest, sig) != nil {
-		return fmt.Errorf("no valid PKCS #1 v1.5 signature of %d bytes", len(digest))
+		return fmt.Errorf("it didn't produce a valid PKCS #1 v1.5 signature for a digest of %d bytes", len(digest))
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func checkDecryption(k Key, hash crypto.Hash) error {
 		return err
 	}
 	if have, err := k.Decrypt(nil, ciphertext, &rsa.OAEPOptions{Hash: hash}); err != nil || !bytes.Equal(have, want) {
-		return fmt.Errorf("no OAEP decryption with %s", hash)
+		return fmt.Errorf("OAEP decryption with %s failed", hash)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (l *library) checkP256() error {
 	for range 2 {
 		sig, err := k.SignASN1(digest)
 		if err != nil || !ecdsa.VerifyASN1(&std.PublicKey, digest, sig) {
-			return errors.New("no valid P-256 signature")
+			return errors.New("it didn't produce a valid P-256 signature")
 		}
 		if bytes.Equal(sig, previous) {
 			return errors.New("its P-256 signatures are not randomized")
