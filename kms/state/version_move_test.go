@@ -3,7 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
-	"strings"
+	"regexp"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -123,7 +123,8 @@ func TestEveryVersionTransition(t *testing.T) {
 					if !may {
 						m.refused(c, stateerr.ErrBadMove)
 						_, err := m.do(c)
-						if !strings.Contains(err.Error(), string(from)+" and cannot become "+string(to)+", ") {
+						want := fmt.Sprintf(`^can't \w+ version %d of "web".* because \w.*\w$`, number)
+						if !regexp.MustCompile(want).MatchString(err.Error()) {
 							t.Errorf("without a reason: %v", err)
 						}
 						return

@@ -65,50 +65,70 @@ func (s VersionState) Published() bool { return s == Pending || s == Active || s
 // transitions that only the scheduler, a rotation or jwt/compromise may make. The error wraps
 // ErrBadMove and gives the reason.
 func (k *Key) CheckMove(v *KeyVersion, to VersionState) error {
-	no := func(why string) error {
-		return fmt.Errorf("%w: version %d of %s is %s and cannot become %s, %s", stateerr.ErrBadMove, v.Number, k.Name, v.State, to, why)
+	if !to.Known() {
+		return moveError(fmt.Sprintf("%s is not a valid state; use one of %v",
+			stateerr.Quote(string(to)), VersionStates()))
+	}
+
+	because := func(reason string) error {
+		version := fmt.Sprintf("version %d of %q", v.Number, k.Name)
+		return moveError("can't " + fmt.Sprintf(moveActions[to], version) + " because " + reason)
 	}
 	switch from := v.State; {
-	case !to.Known():
-		return fmt.Errorf("%w: %s is not a valid state; use one of %v", stateerr.ErrBadMove, stateerr.Quote(string(to)), VersionStates())
 	case v.IsLost() && to == Destroyed:
 		return nil
 	case v.IsLost():
-		return fmt.Errorf("%w: version %d of %s was lost when the cluster was rebuilt; restore a backup that has it, or destroy it so that none brings it back", stateerr.ErrBadMove, v.Number, k.Name)
+		return because("it was lost in disaster recovery; restore a backup that contains it, " +
+			"or destroy the version so that no backup can bring it back")
 	case from == to:
-		return no("because it is already in that state")
+		return because("it is already " + string(from))
 	case from == Destroyed:
-		return no("because its private key is erased")
+		return because("it is destroyed")
 	case from == Pending && to == Active && k.Outbound:
-		return no("because that takes an activation; use jwt/rotation/" + k.Issuer + "/activate")
+		return because("it belongs to an outbound issuer; use jwt/rotation/" + k.Issuer + "/activate instead")
 	case from == Pending && to == Active:
-		return no("because it is activated automatically when its lead time is over")
+		return because("it is pending, and becomes active automatically when its lead time ends")
 	case !from.MayBecome(to):
-		return no(transitionErrors[to])
+		return because("it is " + string(from) + "; " + moveAdvice[to])
 	case to == Active && v.Retired != 0:
-		return no("because it was retired meanwhile; it comes back as retired")
+		return because("it has been retired; to let it verify and decrypt again, set its state to retired")
 	case k.Issuer == "":
 		return nil
-	case to == Compromised && k.Outbound:
-		return no("by this request; use jwt/compromise/" + k.Issuer)
 	case to == Compromised:
-		return no("because the issuer needs a replacement immediately; use jwt/compromise/" + k.Issuer)
+		return because("it belongs to an issuer; use jwt/compromise/" + k.Issuer + " instead")
 	case from == Pending:
-		return no("because a rotation is under way; cancel it with jwt/rotation/" + k.Issuer + "/cancel")
+		return because("a rotation is under way; cancel it with jwt/rotation/" + k.Issuer + "/cancel")
 	case k.Outbound && to == Retired && v.Number == k.SignerNumber():
-		return no("because it is the one that signs; activate another version first")
+		return because("it is the signing version; activate another version first")
 	case to == Retired && v.Retired == 0 && !k.Outbound:
-		return no("because an issuer's version retires when the next one becomes active; use jwt/rotate/" + k.Issuer)
+		return because("an issuer's version retires when the next one becomes active; use jwt/rotate/" + k.Issuer)
 	}
 	return nil
 }
 
-// transitionErrors maps a target state to the explanation for an illegal transition into it.
-var transitionErrors = map[VersionState]string{
-	Pending:     "because only a new version is pending",
-	Active:      "because only a suspended version can be re-enabled; rotate to get an active one",
-	Suspended:   "because only an active or retired version can be suspended",
-	Retired:     "because only an active or suspended version can be retired",
-	Compromised: "because it is already unusable",
-	Destroyed:   "because it must be retired or compromised first: its signatures and ciphertexts would become unusable immediately",
+// moveError explains an ErrBadMove. Only ErrBadMove is stored with the proposal, so the explanation can be reworded.
+type moveError string
+
+func (e moveError) Error() string { return string(e) }
+
+func (moveError) Unwrap() error { return stateerr.ErrBadMove }
+
+// moveActions maps a target state to the action that leads to it, with a placeholder for the version.
+var moveActions = map[VersionState]string{
+	Pending:     "make %s pending",
+	Active:      "activate %s",
+	Suspended:   "suspend %s",
+	Retired:     "retire %s",
+	Compromised: "mark %s as compromised",
+	Destroyed:   "destroy %s",
+}
+
+// moveAdvice maps a target state to the advice for an illegal transition into it. Compromised needs none, because
+// every version that isn't already compromised or destroyed can become compromised.
+var moveAdvice = map[VersionState]string{
+	Pending:   "only a new version can be pending",
+	Active:    "rotate the key to get a new active version",
+	Suspended: "only an active or retired version can be suspended",
+	Retired:   "only an active or suspended version can be retired",
+	Destroyed: "it must be retired or compromised first",
 }

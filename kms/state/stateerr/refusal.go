@@ -3,11 +3,9 @@ package stateerr
 // Refusal is a deterministic rejection of a command. Every node returns the same one, the command
 // has no effect, and the proposer receives the error.
 //
-// The text of a refusal returned by Apply is stored with its proposal, so it is part of snapshots
-// and of the state digest. Do not reword it.
+// The value of a refusal returned by Apply is stored with its proposal, so it is part of snapshots
+// and of the state digest. Never change it. To reword what users see, add an entry in message.go.
 type Refusal string
-
-func (r Refusal) Error() string { return string(r) }
 
 // Refusals about keys, tokens, issuers and the raft log. They use Vault's wording where Vault has
 // an equivalent, because scripts match on the text.
