@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // accessCredential matches what gives access to Signet itself: a token, a wrapping token or a secret id.
@@ -94,7 +95,7 @@ func (i *IssuerView) noSigningKey(c *node.Call) error {
 	}
 	switch at := slices.IndexFunc(i.versions, suspended); {
 	case at >= 0 && c.View.AwaitsEnable(i.versions[at]):
-		remedy = "a restore took it out of use; enable it with 'signet operator snapshot enable'" + otherwise
+		remedy = "a restore disabled the key; enable it with " + transit.EnableCommandLine(c, i.key) + otherwise
 	case at >= 0:
 		remedy = "the signing version is suspended; reactivate it with 'signet issuer state'" + otherwise +
 			"; if it has leaked, run 'signet issuer compromise'"

@@ -238,7 +238,7 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	case it.Token != "":
 		return f.findToken(r, u, it.Token)
 	case gate.LooksSecret(it.JTI):
-		return errs.Errorf(errs.BadRequest, "'jti' looks like a whole token; send tokens as 'token', "+
+		return errs.Errorf(errs.BadRequest, "'jti' looks like a token; send tokens as 'token', "+
 			"and if you pasted a credential by mistake, replace that credential")
 	case it.JTI != "":
 		f.findJTI(r, it)

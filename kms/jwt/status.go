@@ -47,7 +47,7 @@ func (s *Service) Examine(c *node.Call, issuer, token, jti string, trace func(*g
 		case len(jti) > MaxRevokedName:
 			return errs.Errorf(errs.BadRequest, "'jti' must be at most %d bytes", MaxRevokedName)
 		case gate.LooksSecret(jti):
-			return errs.Errorf(errs.BadRequest, "'jti' looks like a whole token; send tokens as 'token', "+
+			return errs.Errorf(errs.BadRequest, "'jti' looks like a token; send tokens as 'token', "+
 				"and if you pasted a credential by mistake, replace that credential")
 		case credential.IsGrantToken(token):
 			return errs.Errorf(errs.BadRequest,

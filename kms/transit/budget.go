@@ -3,6 +3,7 @@ package transit
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -97,6 +98,9 @@ func (s *Service) reserveBlock(c *node.Call, v *keystate.KeyVersion, count uint6
 	_, err := s.proposer.Propose(ctx, id, &keystate.ReserveEncryptions{Mount: v.Mount, Name: v.Name, Number: v.Number, Count: count})
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
 	s.audit.AppendLate(&rec)
+	if errors.Is(err, errs.EncryptionsSpent) {
+		return encryptionsSpentError(c, v)
+	}
 	return err
 }
 

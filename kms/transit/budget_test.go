@@ -2,6 +2,7 @@ package transit_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,6 +59,11 @@ func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 	_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("x"), Version: 1}}, false)
 	if !errors.Is(err, errs.EncryptionsSpent) {
 		t.Fatalf("encrypting with an exhausted version: %v", err)
+	}
+	for _, want := range []string{`version 1 of "box"`, "safe limit", "omit key_version to use version 2"} {
+		if !strings.Contains(err.Error(), want) {
+			t.Errorf("the error %q lacks %q", err, want)
+		}
 	}
 	if err := encrypt(); err != nil { // the new version still works
 		t.Fatal(err)

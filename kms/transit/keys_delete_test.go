@@ -209,7 +209,7 @@ func TestTrimErasesOldVersions(t *testing.T) {
 	for _, c := range []struct {
 		dec, enc, to int64
 		text         string
-	}{{1, 0, 0, "missing"}, {1, 0, -1, "missing"}, {3, 0, 3, "min_encryption_version"}, {3, 3, 4, "@at-most"}, {3, 3, 1 << 40, "@at-most"}} {
+	}{{1, 0, 0, "at least 1"}, {1, 0, -1, "at least 1"}, {3, 0, 3, "min_encryption_version"}, {3, 3, 4, "@at-most"}, {3, 3, 1 << 40, "@at-most"}} {
 		config(c.dec, c.enc)
 		if err := trim(c.to); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), c.text) {
 			t.Errorf("trim to %d: %v", c.to, err)

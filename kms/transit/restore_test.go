@@ -188,7 +188,7 @@ func TestRestoreOfManyVersionsIsOneWrite(t *testing.T) {
 	_, _, err := n.restore("many", with(2000), false)
 	n.wantError(err, errs.KeyRejected, "@backup-2000-versions-and-one-write")
 	var room int
-	if _, err := fmt.Sscan(err.Error()[strings.Index(err.Error(), "room for ")+9:], &room); err != nil || room < 1300 {
+	if _, err := fmt.Sscan(err.Error()[strings.Index(err.Error(), "but only ")+9:], &room); err != nil || room < 1300 {
 		t.Fatalf("room for %d versions: %v", room, err)
 	}
 	name := strings.Repeat("n", 60)

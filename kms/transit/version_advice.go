@@ -21,6 +21,28 @@ func versionStateError(c *node.Call, v *keystate.KeyVersion, purpose, advice str
 		v.Number, v.Name, state, purpose, advice)
 }
 
+// encryptionsSpentError says why no more encryptions can be reserved for v, and how to encrypt again.
+func encryptionsSpentError(c *node.Call, v *keystate.KeyVersion) error {
+	// Disaster recovery can't know how often a version has encrypted, so it sets the count to the limit.
+	cause := "it has reached its safe limit of encryptions"
+	if recovery := c.View.DisasterRecovery; recovery != nil && v.Exhausted() && v.Created <= recovery.Time {
+		cause = "it was restored from a backup"
+	}
+
+	k := c.View.Key(v.Mount, v.Name)
+	if k == nil { // destroyed during the request
+		return errs.KeyNotFound
+	}
+
+	advice := newVersionAdvice(c, k)
+	current := c.View.VersionOf(k, k.SignerNumber())
+	if current != nil && current.Number != v.Number && !current.Exhausted() {
+		advice = replacementAdvice(c, k)
+	}
+	return errs.Errorf(errs.EncryptionsSpent, "version %d of %q can't encrypt because %s; %s",
+		v.Number, v.Name, cause, advice)
+}
+
 // acceptingAdvice says how v can verify and decrypt again. A rotation never helps with that.
 func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
 	switch {
@@ -29,7 +51,7 @@ func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) stri
 	case v.State == keystate.Pending:
 		return pendingAdvice(c, k, v)
 	case v.State == keystate.Suspended && c.View.AwaitsEnable(v):
-		return "a restore took it out of use; enable it with 'signet operator snapshot enable'"
+		return "a restore disabled it; enable it with " + EnableCommandLine(c, k)
 	case v.State == keystate.Suspended:
 		return "reactivate it with " + stateCommandLine(c, k, v, v.StateWhenEnabled())
 	case v.State == keystate.Compromised:
@@ -53,9 +75,15 @@ func producingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) stri
 
 // replacementAdvice says how to get another version of k that signs and encrypts.
 func replacementAdvice(c *node.Call, k *keystate.Key) string {
-	switch current, pending := c.View.VersionOf(k, k.SignerNumber()), pendingVersion(c, k); {
-	case current != nil && current.State.Produces():
+	if current := c.View.VersionOf(k, k.SignerNumber()); current != nil && current.State.Produces() {
 		return fmt.Sprintf("omit key_version to use version %d", current.Number)
+	}
+	return newVersionAdvice(c, k)
+}
+
+// newVersionAdvice says how to replace the current version of k.
+func newVersionAdvice(c *node.Call, k *keystate.Key) string {
+	switch pending := pendingVersion(c, k); {
 	case pending != nil:
 		return pendingAdvice(c, k, pending)
 	case checkRotationAllowed(k) != nil:
@@ -79,9 +107,18 @@ func activatesEarly(c *node.Call) bool { return c.View.Membership.Level >= store
 
 // stateCommandLine returns the CLI command that moves v to the given state, in quotes.
 func stateCommandLine(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, to keystate.VersionState) string {
-	flag := ""
+	return fmt.Sprintf("'signet key state %s %d %s%s'", k.Name, v.Number, to, mountFlag(c, k))
+}
+
+// EnableCommandLine returns the CLI command that enables the versions of k that a restore suspended, in quotes.
+func EnableCommandLine(c *node.Call, k *keystate.Key) string {
+	return fmt.Sprintf("'signet operator snapshot enable %s%s'", k.Name, mountFlag(c, k))
+}
+
+// mountFlag returns the flag that selects k's mount, with a leading space, or "" for the default mount.
+func mountFlag(c *node.Call, k *keystate.Key) string {
 	if mount := MountPath(c.View, k); mount != "transit" {
-		flag = " --mount " + mount
+		return " --mount " + mount
 	}
-	return fmt.Sprintf("'signet key state %s %d %s%s'", k.Name, v.Number, to, flag)
+	return ""
 }
