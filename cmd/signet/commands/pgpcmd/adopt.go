@@ -3,8 +3,11 @@ package pgpcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 	"github.com/spf13/cobra"
 
@@ -30,7 +33,7 @@ The private key is encrypted locally with the server's wrapping key.
 
 If FILE contains only a public key, the command stores it as the certificate of
 a key that is already in Signet. Use this after you renew or revoke a subkey in
-gpg.`,
+gpg. A revocation is permanent, so at a terminal, the command asks first.`,
 		Example: "  gpg --export-secret-keys releases@acme.example | signet pgp adopt release -\n" +
 			"  gpg --export-secret-subkeys releases@acme.example | signet pgp adopt release -",
 	}
@@ -41,6 +44,7 @@ gpg.`,
 		"read the key's passphrase from the first line of this `file` (default: ask)")
 	cmd.Flags().BoolVar(&a.newVersion, "new-version", false, "import the key as the next version of an existing imported key")
 	cmd.Flags().BoolVar(&a.allowRotation, "allow-rotation", false, "allow the server to generate later versions of a new key")
+	confirm := cli.NewConfirmer(c, cmd)
 	return onKey(c, cmd, func(ctx context.Context, k key, args []string) error {
 		switch {
 		case a.newVersion && a.allowRotation:
@@ -54,9 +58,14 @@ gpg.`,
 		}
 		defer clear(content)
 		cert, secrets, err := parseKeyFile(content)
+		if err != nil {
+			return cli.UsageError("cannot use "+cli.Printable(cli.InputName(args[1]))+": "+err.Error(), "")
+		}
+		if err := confirm.Ask(ctx, k.Name, func() string { return k.revocationWarning(ctx, cert) }); err != nil {
+			return err
+		}
+
 		switch {
-		case err != nil:
-			err = cli.UsageError("cannot use "+cli.Printable(cli.InputName(args[1]))+": "+err.Error(), "")
 		case len(secrets) != 0:
 			err = a.importSecret(ctx, c, k, cert, secrets)
 		case a != adoption{}:
@@ -80,6 +89,35 @@ gpg.`,
 }
 
 const exportSecretHint = "export the secret key with: gpg --export-secret-keys NAME"
+
+// revocationWarning says which versions of k are permanently revoked by storing cert, or returns "" if none is.
+func (k key) revocationWarning(ctx context.Context, cert *pgp.Certificate) string {
+	isRevoked := func(subkey openpgp.Subkey) bool { return len(subkey.Revocations) != 0 }
+	if len(cert.Revocations) == 0 && !slices.ContainsFunc(cert.Subkeys, isRevoked) {
+		return ""
+	}
+
+	data, err := k.transit.ReadOpenPGP(ctx, k.Name)
+	if code := cli.CodeOf(err); code == wire.NotFound || code == wire.KeyNotFound {
+		return ""
+	}
+	if err != nil { // adopting doesn't require permission to read the certificates
+		return fmt.Sprintf("the file contains a revocation; "+
+			"any version of %q that it revokes can never make OpenPGP signatures again", k.Name)
+	}
+
+	var revoked []string
+	for _, stored := range data.Certificates {
+		if own, found := findVersion(cert, stored); found && pgp.Revoked(own) && !stored.Revoked {
+			revoked = append(revoked, fmt.Sprintf("version %d", stored.Version))
+		}
+	}
+	if len(revoked) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the file revokes %s of %q, which can then never make OpenPGP signatures again",
+		strings.Join(revoked, " and "), k.Name)
+}
 
 // importSecret imports one of the secret keys. It does nothing if that key is already the latest version, so that
 // the command can be repeated after a failure.
@@ -150,7 +188,7 @@ func (k key) prepareRevocation(ctx context.Context, cert *pgp.Certificate, data 
 		if err == nil {
 			_, err = k.store(ctx, cert.Binary, revocation)
 		}
-		return err
+		return k.withApprovalHint(err, "adopt", v.Version, 1)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/pgpdigest"
 	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
@@ -16,6 +17,20 @@ import (
 
 // maxReason leaves room for the header's label in the 256 bytes that the server allows.
 const maxReason = 160
+
+// withApprovalHint says how to get approval for a pgp command that signs a certificate, if err calls for one.
+// The general hints don't apply: there is no file to approve, and the agent might ask for another version.
+func (k key) withApprovalHint(err error, command string, version, signatures int) error {
+	if cli.CodeOf(err) != wire.ApprovalRequired {
+		return err
+	}
+
+	pinned := cli.KeyPath{Mount: k.Mount, Name: fmt.Sprintf("%s:%d", k.Name, version)}
+	agent := "signet agent --key " + pinned.Args(fmt.Sprintf("--ask REASON --signatures %d", signatures))
+	return cli.WithHints(err,
+		"to ask for approval, repeat your command under the agent: "+agent+" -- signet pgp "+command+" "+k.Args("..."),
+		"see who may ask and approve with: signet approval rule read "+k.Args())
+}
 
 // signAfterApproval returns a function that asks for approval of a SHA-512 digest, waits, and signs it with v.
 func (k key) signAfterApproval(asker transitcmd.Asker, v version) signFunc {

@@ -59,7 +59,8 @@ OpenPGP signatures until you retire it.`,
 				"to change when this one expires, run: signet pgp renew "+k.Args("--ttl DURATION"))
 		}
 		if data, err = k.create(ctx, c, remote, name, *ttl); err != nil {
-			return err
+			const signatures = 2 // the self-signature and the revocation
+			return k.withApprovalHint(err, "create", remote.Version(), signatures)
 		}
 		warnOfShortTTL(c, k, *ttl, remote.Version())
 		if data.SigningVersion != remote.Version() {

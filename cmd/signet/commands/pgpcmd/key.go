@@ -46,13 +46,18 @@ func parseVersion(stored wire.OpenPGPCertificate) (version, error) {
 	if err != nil {
 		return version{}, fmt.Errorf("read the certificate of version %d: %w", stored.Version, err)
 	}
-	der, _ := base64.StdEncoding.DecodeString(stored.PublicKey)
-	public, _ := x509.ParsePKIXPublicKey(der) // Find fails for an invalid key
-	own, ok := cert.Find(public)
+	own, ok := findVersion(cert, stored)
 	if !ok {
 		return version{}, fmt.Errorf("the certificate of version %d belongs to another key", stored.Version)
 	}
 	return version{stored, cert, own}, nil
+}
+
+// findVersion returns the primary key or subkey of cert that has the stored version's public key.
+func findVersion(cert *pgp.Certificate, stored wire.OpenPGPCertificate) (openpgp.Key, bool) {
+	der, _ := base64.StdEncoding.DecodeString(stored.PublicKey)
+	public, _ := x509.ParsePKIXPublicKey(der) // Find fails for an invalid key
+	return cert.Find(public)
 }
 
 // expires returns when the version's OpenPGP key or its primary key expires, or the zero time if neither does.

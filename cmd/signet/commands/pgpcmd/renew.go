@@ -43,7 +43,7 @@ verifiers again.`,
 		}
 		renewed, err := k.signer(v).renew(ctx, v.cert, *ttl)
 		if err != nil {
-			return err
+			return k.withApprovalHint(err, "renew", v.Version, renewalSignatures(v.cert))
 		}
 		data, err := k.store(ctx, renewed, nil)
 		if err != nil {
@@ -115,6 +115,20 @@ func (s *signer) renew(ctx context.Context, cert *pgp.Certificate, ttl wire.Dura
 		out = slices.Concat(out, encodePacket(p.Tag, p.Contents), self)
 	}
 	return out, nil
+}
+
+// renewalSignatures returns the number of signatures that renew makes for cert.
+func renewalSignatures(cert *pgp.Certificate) int {
+	count := 0
+	if pgp.SetsExpiration(cert.DirectSignature()) {
+		count++
+	}
+	for _, id := range cert.Identities {
+		if pgp.IsCertified(id) {
+			count++
+		}
+	}
+	return count
 }
 
 // renewKey returns a direct-key signature that supersedes old, or nil if old doesn't make the key expire.

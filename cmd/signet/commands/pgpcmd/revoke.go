@@ -28,7 +28,7 @@ as compromised with "signet key state".`,
 			return cli.Usage(cmd, "VERSION must be the number of a key version")
 		}
 		if err := confirm.Ask(ctx, k.Name, func() string {
-			return fmt.Sprintf("this permanently invalidates all OpenPGP signatures of version %d", number)
+			return fmt.Sprintf("this permanently invalidates all OpenPGP signatures of version %d of %q", number, k.Name)
 		}); err != nil {
 			return err
 		}
