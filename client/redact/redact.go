@@ -12,7 +12,7 @@ import (
 const Text = "[redacted]"
 
 // ErrEncode is returned by every attempt to encode a secret as JSON, text or binary.
-var ErrEncode = errors.New("a secret can't be serialized; call Reveal to get its value")
+var ErrEncode = errors.New("secret values can't be serialized")
 
 // Secret is embedded as the first field of every struct that holds a secret. The struct then prints
 // as [Text] under fmt and slog, refuses to be encoded, and cannot be compared with ==.

@@ -135,15 +135,15 @@ func TestKeysOutlastAnOutage(t *testing.T) {
 	}{
 		"hangs":           {hang, "deadline"},
 		"sealed":          {respond(503, `{"code":"sealed"}`), "@answered-503-sealed"},
-		"a proxy's 404":   {respond(404, "no route"), "answered 404"},
+		"a proxy's 404":   {respond(404, "no route"), "status 404"},
 		"a page":          {respond(200, "<html>"), "@not-a-jwks"},
 		"no keys":         {respond(200, "{}"), "@not-a-jwks"},
 		"a kid twice":     {respond(200, string(jose.AppendJWKS(nil, other, other))), "@same-kid"},
 		"a secret":        {respond(200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`), "@private-or-symmetric"},
 		"too many keys":   {respond(200, `{"keys":[`+strings.Repeat("1,", 1000)+`1]}`), "@at-most-1000"},
 		"too long":        {respond(200, strings.Repeat(" ", 4<<20+1)), "@longer-than-4-mib"},
-		"a redirect":      {http.RedirectHandler(issuerURL+"/elsewhere", http.StatusFound).ServeHTTP, "answered 302"},
-		"a forged detail": {respond(500, `{"code":"a\nb"}`), "answered 500"},
+		"a redirect":      {http.RedirectHandler(issuerURL+"/elsewhere", http.StatusFound).ServeHTTP, "status 302"},
+		"a forged detail": {respond(500, `{"code":"a\nb"}`), "status 500"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, i *issuer) {
@@ -229,7 +229,7 @@ func TestDiscovery(t *testing.T) {
 		`{"issuer":"https://other.example","jwks_uri":"https://other.example/jwks.json"}`: "@is",
 		`{"issuer":"` + issuerURL + `","jwks_uri":"http://signet.example/jwks.json"}`:     "@loopback",
 		`{"issuer":"` + issuerURL + `"}`:                                                  "jwks_uri",
-		`<html>`:                                                                          "metadata",
+		`<html>`:                                                                          "discovery document",
 	} {
 		t.Run(cause, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, i *issuer) {

@@ -23,10 +23,10 @@ func TestUsage(t *testing.T) {
 	for args, want := range map[string]string{
 		"--help":                                      "0 usage: signet-kube",
 		"--version":                                   "0 signet-kube development",
-		"":                                            "2 signet-kube: nothing to serve",
-		"--signing-key a b":                           "no arguments",
-		"--signing-key /":                             "want the name of a key",
-		"--signing-key a --signing-key b":             "a socket has one key",
+		"":                                            "2 signet-kube: no key was specified",
+		"--signing-key a b":                           "accepts only flags",
+		"--signing-key /":                             "key name is missing",
+		"--signing-key a --signing-key b":             "only once",
 		"--signing-key a --grace 1s":                  "needs --encryption-key",
 		"--encryption-key a --grace -1s":              "2 ",
 		"--signing-key a --refresh soon":              "--refresh",
@@ -66,8 +66,8 @@ func TestCheck(t *testing.T) {
 		"--signing-key=box":        "has the type aes256-gcm96",
 		"--signing-key=none":       "there is no key transit/none",
 		"--signing-key=acme":       "belongs to an issuer",
-		"--encryption-key=sa":      "cannot protect Secrets",
-		"--encryption-key=derived": "cannot protect Secrets",
+		"--encryption-key=sa":      "can't encrypt Secrets",
+		"--encryption-key=derived": "can't encrypt Secrets",
 		"--encryption-key=a/box":   "there is no key a/box",
 	} {
 		r.wantExit(1, want, "--check", flag)
@@ -112,9 +112,9 @@ func TestLoginSettings(t *testing.T) {
 	r.wantExit(0, "warning: "+plain+" of SIGNET_ADDR cannot be used", "--check")
 	for _, c := range []struct{ env, want string }{
 		{"SIGNET_ADDR=" + withTLS.URL, "set SIGNET_CACERT"},
-		{"SIGNET_ADDR=" + plain, "write https://"},
+		{"SIGNET_ADDR=" + plain, "use https://"},
 		{"SIGNET_TOKEN=root", "set SIGNET_ADDR"},
-		{address + " SIGNET_AUTH_METHOD=kubernetes", "no login"},
+		{address + " SIGNET_AUTH_METHOD=kubernetes", "no credentials"},
 		{address + " SIGNET_AUTH_MOUNT=elsewhere", "auth/elsewhere/login"},
 		{"SIGNET_ADDR=signet.example", "must be a URL"},
 	} {
@@ -122,7 +122,7 @@ func TestLoginSettings(t *testing.T) {
 		r.wantExit(1, c.want, "--check")
 	}
 	r.env = []string{address, "SIGNET_TOKEN=root"}
-	r.wantExit(1, "no login", "--check", "--role-id-file=", "--secret-id-file=")
+	r.wantExit(1, "no credentials", "--check", "--role-id-file=", "--secret-id-file=")
 	must(t, os.Chmod(r.path("secret-id"), 0o644))
 	r.wantExit(1, "chmod", "--check")
 }

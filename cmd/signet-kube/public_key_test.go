@@ -53,9 +53,9 @@ func TestPublicKeyFiles(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		pemOf("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(private)):            "holds a private key",
+		pemOf("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(private)):            "contains a private key",
 		pemOf("PUBLIC KEY", []byte(spkiOf(t, make(ed25519.PublicKey, 32)))):       "only RSA and ECDSA",
-		pemOf("CERTIFICATE", []byte("x")):                                         "is no public key",
+		pemOf("CERTIFICATE", []byte("x")):                                         "isn't a public key",
 		text + "-----BEGIN PUBLIC KEY-----\n?\n-----END PUBLIC KEY-----\n" + text: "damaged",
 		text + text[:100]: "damaged",
 		string(ec):        "not PEM",

@@ -40,7 +40,7 @@ func explain(err error) error {
 	case strings.Contains(err.Error(), "HTTP request to an HTTPS server"): // net/http's refusal, which has no code
 		return fmt.Errorf("the server requires TLS, so use https:// in SIGNET_ADDR: %w", err)
 	case errors.Is(err, client.ErrSealed):
-		return fmt.Errorf("the Signet node is sealed, so run 'signet operator unseal': %w", err)
+		return fmt.Errorf("can't use the key because Signet is sealed; run 'signet operator unseal': %w", err)
 	case errors.Is(err, client.ErrUnavailable):
 		return fmt.Errorf("no Signet node is available: %w", err)
 	case errors.Is(err, client.ErrPermissionDenied) && !errors.Is(err, client.ErrInvalidToken):

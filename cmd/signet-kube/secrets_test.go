@@ -84,12 +84,12 @@ func TestEncryptFollowsStatus(t *testing.T) {
 	r.post("transit/keys/box/rotate", nil)
 	r.sealFor("/encrypt/")
 	r.eventually(func() error {
-		if r.awaitStatus(first.GetKeyId(), "ok"); !strings.Contains(r.log.String(), "the key id stays as it is") {
+		if r.awaitStatus(first.GetKeyId(), "ok"); !strings.Contains(r.log.String(), "keeping the current one") {
 			return errors.New("the new version was not tried")
 		}
 		return nil
 	})
-	r.await("/readyz", "503", "encryption: an unseal is needed")
+	r.await("/readyz", "503", "encryption: can't use the key because Signet is sealed")
 	r.fault.Store(nil)
 	r.encrypt(first.GetKeyId())
 	r.wantSeed(r.encrypt(r.awaitStatus("signet:v2:", "ok")))
@@ -114,7 +114,7 @@ func TestStatusRidesOutAFailure(t *testing.T) {
 	id := r.awaitStatus("signet:v1:", "ok")
 
 	r.sealFor("/")
-	r.await("/readyz", "encryption: an unseal is needed")
+	r.await("/readyz", "encryption: can't use the key because Signet is sealed")
 	r.awaitStatus(id, "ok")
 	r.start("--refresh=1s", "--grace=1h")
 	r.awaitStatus(id, "ok")
@@ -180,7 +180,7 @@ func TestAKeyIDNeverGoesBack(t *testing.T) {
 	r.wantSeed(box)
 
 	r.start("--encryption-key=box", "--refresh=1s", "--grace=0")
-	r.awaitStatus(next.GetKeyId(), "the key id would go back")
+	r.awaitStatus(next.GetKeyId(), "the key ID would go back")
 	r.post("transit/keys/box/rotate", nil)
 	r.awaitStatus("signet:v2:", "ok")
 	r.wantSeed(next)
@@ -188,17 +188,17 @@ func TestAKeyIDNeverGoesBack(t *testing.T) {
 	must(t, r.plugin.Process.Kill())
 	_ = r.plugin.Wait()
 	r.write("state/"+keyIDsFile, "v2")
-	r.wantExit(1, "key-ids is damaged: remove it")
+	r.wantExit(1, "key-ids is damaged")
 }
 
 // The plugin remembers a version 2 that the key lacks, as after a rebuild without tombstones.
 func TestALostVersionIsReportedUntilARestart(t *testing.T) {
 	r := newRig(t)
-	const lost, warning = "signet:v2:4000000000:transit/box", "restart no API server, since only their caches hold the Secrets of version 2"
+	const lost, warning = "signet:v2:4000000000:transit/box", "don't restart any API server: Signet has lost version 2"
 	must(t, os.Mkdir(r.path("state"), 0o700))
 	r.write("state/"+keyIDsFile, lost)
 	r.start("--refresh=1s", "--grace=0")
-	r.awaitWithdrawn("the key id would go back")
+	r.awaitWithdrawn("the key ID would go back")
 	r.post("transit/keys/box/state", object{"version": 1, "state": "suspended"})
 	r.awaitWithdrawn(warning)
 	r.post("transit/keys/box/rotate", nil)
@@ -226,5 +226,5 @@ func TestNothingIsEncryptedThatCannotBeDecrypted(t *testing.T) {
 	r.awaitStatus("signet:v1:", "ok")
 	r.allow(allowAll + "\n" + `path "transit/decrypt/box" { capabilities = ["deny"] }`)
 	_, err := r.kms.Encrypt(r.ctx(), &kms.EncryptRequest{Plaintext: []byte(seed)})
-	wantError(t, err, "the policies of the login do not allow this, or the key has another name: POST transit/decrypt/box")
+	wantError(t, err, "policies of signet-kube's role: POST transit/decrypt/box")
 }

@@ -106,7 +106,7 @@ func TestAWithdrawalIsNoticedAtTheNextToken(t *testing.T) {
 	must(t, r.plugin.Process.Kill())
 	_ = r.plugin.Wait()
 	r.write("state/"+withdrawnFile, "-----BEGIN PUBLIC")
-	r.wantExit(1, "remove it, and every --public-key-file whose key has leaked")
+	r.wantExit(1, "remove every --public-key-file whose key has leaked")
 }
 
 func (r *rig) publishes(kid string) bool {
@@ -153,7 +153,7 @@ func TestNothingStaleIsLeftOnAFullDisk(t *testing.T) {
 	r.post("transit/keys/sa/rotate", nil)
 	r.post("transit/keys/sa/state", object{"version": 1, "state": "compromised"})
 	r.wantSignature("ES256", 0, 1)
-	r.awaitStatus(first, "the new key id cannot be saved")
+	r.awaitStatus(first, "the new key ID cannot be saved")
 	r.await("/readyz", "503", "signing: tokens are signed, but the public keys cannot be saved")
 	if _, err := os.Stat(r.path("state", publicKeysFile)); err == nil {
 		t.Error("the compromised key is still saved")
@@ -184,7 +184,7 @@ func TestAKeyWithoutAUsableVersion(t *testing.T) {
 	_, err := r.signer.Sign(r.ctx(), claimsFor(time.Hour))
 	wantError(t, err, "compromised")
 	_, err = r.signer.FetchKeys(r.ctx(), &externaljwt.FetchKeysRequest{})
-	wantError(t, err, "no version of the key transit/sa may verify")
+	wantError(t, err, "no version of the key transit/sa can verify")
 	r.post("transit/keys/sa/config", object{"rotation_lead_time": "1h"})
 	r.post("transit/keys/sa/rotate", nil) // the replacement of a compromised version skips the lead time
 	r.await("/readyz", "200")
@@ -234,7 +234,7 @@ func TestKeysComeFromTheCache(t *testing.T) {
 		t.Errorf("after a restart without Signet: %v, %v", fetched, metadata)
 	}
 	_, err = r.signer.Sign(r.ctx(), claimsFor(time.Hour))
-	wantError(t, err, "Unavailable desc = signet-kube: an unseal is needed, since Signet is sealed")
+	wantError(t, err, "Unavailable desc = signet-kube: can't use the key because Signet is sealed")
 	r.await("/metrics", `signet_kube_calls_total{call="Sign",outcome="failed"} 1`, `signet_kube_key_ready{use="signing"} 0`, `signet_kube_key_read_timestamp_seconds{use="signing"} 0`)
 
 	r.fault.Store(nil)
@@ -254,7 +254,7 @@ func TestSignRefusals(t *testing.T) {
 	wantError(t, err, "restart kube-apiserver")
 	for _, claims := range []string{"", "e30", "e30=", "e30.e30"} {
 		_, err = r.signer.Sign(r.ctx(), &externaljwt.SignJWTRequest{Claims: claims})
-		wantError(t, err, "InvalidArgument desc = the claims are refused")
+		wantError(t, err, "InvalidArgument desc = can't sign the token's claims")
 	}
 	_, err = r.signer.Sign(r.ctx(), &externaljwt.SignJWTRequest{Claims: strings.Repeat("e", maxRequest)})
 	wantError(t, err, "ResourceExhausted")
@@ -266,5 +266,5 @@ func TestSignRefusals(t *testing.T) {
 	}
 	r.fault.Store(&anotherKey)
 	_, err = r.signer.Sign(r.ctx(), claimsFor(time.Hour))
-	wantError(t, err, "does not fit the published key")
+	wantError(t, err, "does not match the published key")
 }

@@ -222,6 +222,6 @@ func afterCommit(err error) error {
 
 func withheld(cause error) error {
 	return errs.Errorf(errs.OutcomeUnknown,
-		"the request took effect, but its tokens couldn't be returned (%s); retry the refresh, or start a new login",
+		"the request took effect, but its tokens were withheld (%s); retry the refresh, or start a new login",
 		errs.Code(cause))
 }

@@ -100,8 +100,8 @@ func TestCompareProfiles(t *testing.T) {
 func TestMergeProfileRefuses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ changes, clear, want string }{
-		{`{"ttl":null,"claims":{"schema":null}}`, "", "give a member"},
-		{`{"ttl":1}`, "ttl", "both given and cleared"},
+		{`{"ttl":null,"claims":{"schema":null}}`, "", "nothing to change"},
+		{`{"ttl":1}`, "ttl", "both set and cleared"},
 		{`{}`, "claims", "is not one of"},
 		{`{"tll":1}`, "", "unknown"},
 	} {

@@ -24,7 +24,7 @@ func TestParseHash(t *testing.T) {
 			t.Errorf("%q: %v", s, err)
 		}
 	}
-	if _, err := ParseHash("SHA256"); err.Error() != `invalid hash algorithm "SHA256"; here that is called sha2-256` {
+	if _, err := ParseHash("SHA256"); err.Error() != `invalid hash algorithm "SHA256"; Signet calls that sha2-256` {
 		t.Errorf("the text clients know is now %q", err)
 	}
 }
