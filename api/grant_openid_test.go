@@ -127,7 +127,7 @@ func TestAttack_id_token_as_access_token(t *testing.T) {
 func TestOnlyAListingProfileNamesAnOpenIDClient(t *testing.T) {
 	t.Parallel()
 	p := newProvider(t)
-	const lost = "profiles that allow any audience, such as any, refuse"
+	const lost = "profiles that allow any audience, such as any, reject"
 	p.must("jwt/issuers/acme/profiles/any", fields{"typ": "JWT"})
 	p.must("jwt/issuers/acme/profiles/listed", fields{"typ": "JWT", "audience": []string{"shop"}})
 	shop, both := fields{"sub": "ann", "aud": "shop"}, publicClient().with(fields{"profiles": []string{"access", "any"}})

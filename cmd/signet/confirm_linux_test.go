@@ -1,6 +1,8 @@
 package main
 
 import (
+	"crypto/ed25519"
+	"crypto/x509"
 	"io"
 	"os"
 	"os/exec"
@@ -83,6 +85,28 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 			}
 		}
 	}
+
+	// Adopting a certificate asks only if it revokes a version. Two keys share a private key to produce such a file.
+	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed([]byte(strings.Repeat("seed", 8))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(dir+"/signing.der", der, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	signet("key import old signing.der --type ed25519", "", typedIn, 0)
+	signet("key import copy signing.der --type ed25519", "", typedIn, 0)
+	signet("pgp create old --user-id Acme", "", typedIn, 0)
+	signet("pgp export old --out valid.asc", "", typedIn, 0)
+	signet("pgp adopt copy valid.asc", "no", typedIn, 0)
+	signet("pgp revoke old 1", "no", typedIn, cli.ExitUsage)
+	signet("pgp revoke old 1", "old", typedIn, 0)
+	signet("pgp export old --key-version 1 --out revoked.asc", "", typedIn, 0)
+	signet("pgp adopt copy revoked.asc", "no", typedIn, cli.ExitUsage)
+	if screen := signet("pgp adopt copy revoked.asc", "copy", typedIn, 0); !strings.Contains(screen, "revokes version 1") {
+		t.Errorf("the prompt doesn't name the version: %s", screen)
+	}
+	signet("pgp adopt copy revoked.asc", "no", typedIn, 0)
 
 	provider := mockissuer.StartPlain(t)
 	as := func(name string) string {

@@ -62,7 +62,7 @@ func TestApplications(t *testing.T) {
 	token := auth.Text("auth", "client_token")
 	apitest.WantData(t, "the token", n.Get("auth/token/lookup-self", token), map[string]string{"application": "web"})
 	apitest.WantData(t, "after a login", n.Get(fixture.ApplicationsPath+"web", root), map[string]string{"state": "active", "roles": "[web]"})
-	apitest.WantText(t, apitest.WantError(t, n.Do("DELETE", fixture.ApplicationsPath+"web", root, nil), 400, "bad_request"), "roles name this application")
+	apitest.WantText(t, apitest.WantError(t, n.Do("DELETE", fixture.ApplicationsPath+"web", root, nil), 400, "bad_request"), "still has roles")
 	n.Restart()
 	n.Unseal()
 	apitest.WantData(t, "after a restart", n.Get("auth/token/lookup-self", token), map[string]string{"application": "web"})

@@ -166,7 +166,7 @@ func TestSecretIDs(t *testing.T) {
 	if r := apitest.WantStatus(t, m.Login(n), 200); r.At("auth", "metadata", "c") != "d" {
 		t.Errorf("login: %s", r)
 	}
-	apitest.WantText(t, apitest.WantError(t, n.Post(fixture.RolesPath+"web/custom-secret-id", root, object{"secret_id": "chosen-by-somebody"}), 400, "bad_request"), "registered already")
+	apitest.WantText(t, apitest.WantError(t, n.Post(fixture.RolesPath+"web/custom-secret-id", root, object{"secret_id": "chosen-by-somebody"}), 400, "bad_request"), "already registered")
 	for what, body := range map[string]object{
 		"more uses": {"num_uses": 10}, "longer": {"ttl": "2h"}, "elsewhere": {"cidr_list": "10.0.0.1"}, "metadata that is none": {"metadata": "x"}, "nested": {"metadata": `{"a":{}}`}, "twice": {"metadata": `{"a":"1","a":"2"}`},
 	} {

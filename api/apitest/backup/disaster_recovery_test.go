@@ -66,7 +66,9 @@ func TestDisasterRestoreRebuildsCluster(t *testing.T) {
 		t.Errorf("what was signed before does not verify: %s", r)
 	}
 	apitest.WantStatus(t, back.Post("transit/decrypt/box", back.Root(), object{"ciphertext": boxed}), 200)
-	apitest.WantError(t, back.Post("transit/encrypt/box", back.Root(), object{"plaintext": fixture.Base64("hi")}), 400, "encryptions_spent")
+	spent := back.Post("transit/encrypt/box", back.Root(), object{"plaintext": fixture.Base64("hi")})
+	apitest.WantError(t, spent, 400, "encryptions_spent")
+	apitest.WantText(t, spent, "can't encrypt because it was restored from a backup; rotate the key")
 	back.Must("transit/keys/box/rotate", nil)
 	back.Must("transit/encrypt/box", object{"plaintext": fixture.Base64("hi")})
 	back.Must("transit/keys/web/rotate", nil)

@@ -121,7 +121,7 @@ func TestControlPlane(t *testing.T) {
 	h.kill()
 	h.startPlugin(h.staticPod(), "--refresh=2s", h.local("--public-key-file=/etc/signet-kube/service-account.pub"))
 	h.follow("After a rebuild of Signet")
-	h.awaitPlugin("/readyz", http.StatusServiceUnavailable, "version 2 of the key transit/kube-secrets, which Signet has lost")
+	h.awaitPlugin("/readyz", http.StatusServiceUnavailable, "Signet has lost version 2 of the key transit/kube-secrets")
 	await(t, func() error { // the API server asks for the key id once a minute, or when it is asked for its readiness
 		_, _, _ = h.kube.Send(http.MethodGet, "/readyz", nil)
 		if h.follow("4. Encrypt the Secrets"); !bytes.Contains(h.kube.Stored(t, "/registry/secrets/shop/db"), []byte("signet:v3:")) {

@@ -166,7 +166,7 @@ func TestMockServerRotatesHangsAndComesBack(t *testing.T) {
 		t.Fatal(r)
 	}
 	for _, path := range []string{"jwt/verify/corp", "jwt/revoke/corp"} {
-		if r := follower.DoRetrying("POST", path, follower.Root(), object{"token": second}); !strings.Contains(r.Errors(), "a restore has closed") {
+		if r := follower.DoRetrying("POST", path, follower.Root(), object{"token": second}); !strings.Contains(r.Errors(), "disabled by a restore") {
 			t.Errorf("%s after a restore: %s", path, r)
 		}
 	}

@@ -250,7 +250,7 @@ func guardNameWithoutSecret(t *testing.T, n *apitest.Node) {
 	wantRefusals()
 	n.Must(fixture.RolesPath+"web", object{"bind_secret_id": false, "secret_id_bound_cidrs": "127.0.0.0/8"})
 	wantRefusals()
-	apitest.WantText(t, apitest.WantStatus(t, guardAsRoot("jwt/issuers/acme/clients/web", client).at(t, n), 400), "must require a secret id")
+	apitest.WantText(t, apitest.WantStatus(t, guardAsRoot("jwt/issuers/acme/clients/web", client).at(t, n), 400), "must require a secret ID")
 	guardWantReason(t, n, "", got.access)
 }
 

@@ -38,8 +38,8 @@ func oldAlgorithmUnderNewKID(s server) {
 	first["kid"], second["kid"] = "old", "new"
 	s.issuer("mixed", object{"alg": "RS256", "import": first})
 	before := s.sign("mixed")
-	s.refuses("jwt/rotate/mixed", object{"alg": "PS256", "import": s.imported(old)}, 400, "this key is version 1")
-	s.warns(s.post("jwt/rotate/mixed", object{"alg": "PS256", "import": second}), "signs with PS256", "take only RS256")
+	s.refuses("jwt/rotate/mixed", object{"alg": "PS256", "import": s.imported(old)}, 400, "already imported as version 1")
+	s.warns(s.post("jwt/rotate/mixed", object{"alg": "PS256", "import": second}), "signs with PS256", "accept only RS256")
 	s.awaitSigner("mixed", 2)
 	s.wantVerdict("mixed", before, "")
 	s.wantVerdict("mixed", s.sign("mixed"), "")
@@ -59,7 +59,7 @@ func oldAlgorithmUnderNewKID(s server) {
 
 func laterVersionsKeepIt(s server) {
 	s.issuer("later", object{})
-	s.warns(s.post("jwt/rotate/later", object{"alg": "EdDSA"}), "must allow it by then, besides ES256")
+	s.warns(s.post("jwt/rotate/later", object{"alg": "EdDSA"}), "must allow it by then, in addition to ES256")
 	if got := s.published("later"); got != "[ES256 EdDSA]" {
 		s.t.Errorf("the JWKS has %s", got)
 	}
@@ -135,7 +135,7 @@ func (s server) warnsNot(r apitest.Reply, text string) {
 }
 
 func relyingPartiesAreNamed(s server) {
-	const restart = "restart those that read the algorithms in discovery only once"
+	const restart = "restart OpenID clients"
 	s.post("jwt/issuers/openid", object{"issuer": "https://openid.example"})
 	s.post("jwt/issuers/openid/profiles/p", object{"scopes": []string{"openid"}})
 	s.warnsNot(s.post("jwt/rotate/openid", object{"alg": "ES384"}), restart)
@@ -152,7 +152,7 @@ func relyingPartiesAreNamed(s server) {
 }
 
 func compromiseCutsItShort(s server) {
-	const atOnce = "takes over at once"
+	const atOnce = "takes over immediately"
 	s.post("jwt/issuers/leaked", object{"issuer": "https://leaked.example"})
 	compromise := func(version string, dryRun bool) apitest.Reply {
 		return s.post("jwt/compromise/leaked", object{"kid": s.read("jwt/issuers/leaked/versions/"+version).Text("data", "kid"), "dry_run": dryRun})
@@ -185,7 +185,7 @@ func refusedRotations(s server) {
 	s.issuer("fixed", object{})
 	s.refuses("jwt/rotate/fixed", object{"alg": "HS256"}, 400, "never published")
 	s.refuses("jwt/rotate/fixed", object{"alg": "none"}, 400, "'alg' must be one of")
-	s.refuses("jwt/rotate/fixed", object{"key_type": "rsa-2048"}, 400, "does not fit the alg ES256")
+	s.refuses("jwt/rotate/fixed", object{"key_type": "rsa-2048"}, 400, "does not match the alg ES256")
 	s.refuses("jwt/rotate/fixed", object{"alg": "RS256", "import": s.imported(newP256(s.t))}, 400, "alg is RS256")
 	s.refuses("jwt/issuers/fixed", object{"alg": "RS256"}, 400, "jwt/rotate/fixed")
 }

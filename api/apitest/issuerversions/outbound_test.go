@@ -36,11 +36,11 @@ func creation(s server) {
 	s.refuses("jwt/issuers/no", object{"issuer": "client-7"}, 400, "create an outbound issuer")
 	s.refuses("jwt/issuers/no", object{}, 400, "create an outbound issuer")
 	for text, body := range map[string]object{
-		"cannot share an iss":      {"issuer": "https://ordinary.example/"},
-		"cannot share a key":       {"import": s.imported(key)},
-		"has no 'rotation.period'": {"rotation": object{"period": "720h"}},
-		"has no 'jwks_uri'":        {"jwks_uri": "https://keys.example"},
-		"control characters":       {"issuer": "a\nb"},
+		"cannot share an iss":            {"issuer": "https://ordinary.example/"},
+		"cannot share a key":             {"import": s.imported(key)},
+		"can't have a 'rotation.period'": {"rotation": object{"period": "720h"}},
+		"can't have 'jwks_uri'":          {"jwks_uri": "https://keys.example"},
+		"control characters":             {"issuer": "a\nb"},
 	} {
 		body["outbound"] = true
 		s.refuses("jwt/issuers/no", body, 400, text)
@@ -51,8 +51,8 @@ func creation(s server) {
 	s.refuses("jwt/issuers/no", object{"issuer": "https://team.example"}, 400, "cannot share an iss")
 	s.refuses("jwt/issuers/one", object{"outbound": false}, 400, "'outbound' cannot be changed")
 	s.refuses("jwt/issuers/ordinary", object{"outbound": true}, 400, "'outbound' cannot be changed")
-	s.refuses("jwt/issuers/one", object{"issuer": "other"}, 400, "a version can have its own")
-	s.refuses("jwt/issuers/one", object{"rotation": object{"period": "720h"}}, 400, "has no 'rotation.period'")
+	s.refuses("jwt/issuers/one", object{"issuer": "other"}, 400, "to change it for one version")
+	s.refuses("jwt/issuers/one", object{"rotation": object{"period": "720h"}}, 400, "can't have a 'rotation.period'")
 	if r := s.post("jwt/issuers/one", s.read("jwt/issuers/one").At("data")); r.At("warnings") != nil || r.At("data", "outbound") != true {
 		s.t.Errorf("writing a read back: %s", r)
 	}
@@ -86,7 +86,7 @@ func onlySigns(s server) {
 	}{
 		{s.Get("/issuers/signs/jwks.json", ""), 404, why},
 		{s.Get("/issuers/signs/.well-known/openid-configuration", ""), 404, why},
-		{s.Do("GET", "/issuers/signs/userinfo", "", nil, "Authorization", "Bearer "+token), 404, "only an issuer that makes ID tokens"},
+		{s.Do("GET", "/issuers/signs/userinfo", "", nil, "Authorization", "Bearer "+token), 404, "only for an issuer that issues ID tokens"},
 		{s.Do("GET", "jwt/authorize/signs?audience=api", s.Root(), nil, "Authorization", "Bearer "+token), 400, why},
 		{s.Do("POST", "jwt/introspect/signs", s.Root(), "token="+token, form...), 400, why},
 		{s.Do("POST", "jwt/revocation/signs", s.Root(), "token="+token, form...), 400, why},
@@ -110,12 +110,12 @@ func rotationByHand(s server) {
 	const activate = "jwt/rotation/hand/activate"
 	s.post("jwt/issuers/hand/versions/1", object{"kid": "K1", "issuer": "team.1"})
 	wantToken("ES256 K1 team.1")
-	s.refuses(activate, nil, 400, "no version of the issuer hand waits")
+	s.refuses(activate, nil, 400, "has no pending version")
 	if r := s.post("jwt/rotate/hand", object{"alg": "ES384"}); r.At("data", "active_at") != nil {
 		s.t.Errorf("the version has a time: %s", r)
 	}
-	s.refuses("jwt/rotate/hand", nil, 400, "waits for jwt/rotation/hand/activate")
-	s.refuses("jwt/issuers/hand/state", object{"version": 2, "state": "active"}, 400, "takes an activation")
+	s.refuses("jwt/rotate/hand", nil, 400, "activated with jwt/rotation/hand/activate")
+	s.refuses("jwt/issuers/hand/state", object{"version": 2, "state": "active"}, 400, "use jwt/rotation/hand/activate")
 	wantToken("ES256 K1 team.1")
 	s.warns(s.post(activate, nil), "version 2 has no kid and no iss of its own")
 	s.post("jwt/issuers/hand/versions/2", object{"kid": "K2"})
@@ -125,14 +125,14 @@ func rotationByHand(s server) {
 	wantToken("ES256 K1 team.1")
 
 	s.refuses(activate, object{"version": 9}, 400, "has no version 9")
-	s.refuses("jwt/issuers/hand/state", object{"kid": "K1", "state": "retired"}, 400, "the one that signs")
+	s.refuses("jwt/issuers/hand/state", object{"kid": "K1", "state": "retired"}, 400, "it is the signing version")
 	s.refuses("jwt/issuers/hand/state", object{"kid": "K1", "state": "compromised"}, 400, "use jwt/compromise/hand")
 	s.post("jwt/issuers/hand/state", object{"kid": "K2", "state": "suspended"})
 	s.refuses(activate, object{"version": 2}, 400, "is suspended")
-	s.refuses("jwt/issuers/hand/versions/2", object{"self_sign": object{}}, 400, "signs nothing")
+	s.refuses("jwt/issuers/hand/versions/2", object{"self_sign": object{}}, 400, "can't sign a certificate")
 	s.post("jwt/issuers/hand/state", object{"kid": "K2", "state": "active"})
 
-	s.warns(s.post("jwt/compromise/hand", object{"kid": "K1"}), "until you remove it there", "no version takes over")
+	s.warns(s.post("jwt/compromise/hand", object{"kid": "K1"}), "until you remove it there", "can't sign until you register")
 	s.refuses("jwt/sign/hand/p", object{"sub": "ann"}, 400, "signet issuer activate")
 	s.refuses("jwt/issuers/hand/versions/1", object{"kid": "K3"}, 400, "is compromised")
 	s.post(activate, object{"version": 2})
@@ -141,8 +141,8 @@ func rotationByHand(s server) {
 
 func refusedChanges(s server) {
 	s.issuer("plain", object{})
-	s.refuses("jwt/issuers/plain/versions/1", object{"kid": "k"}, 400, "only the versions of outbound issuers")
-	s.refuses("jwt/rotation/plain/activate", nil, 400, "only an outbound issuer's versions")
+	s.refuses("jwt/issuers/plain/versions/1", object{"kid": "k"}, 400, "isn't an outbound issuer")
+	s.refuses("jwt/rotation/plain/activate", nil, 400, "isn't an outbound issuer")
 	s.issuer("strict", object{"outbound": true, "alg": "HS256"})
 	s.post("jwt/issuers/strict/versions/1", object{"kid": "taken"})
 	s.post("jwt/rotate/strict", nil)
@@ -154,7 +154,7 @@ func refusedChanges(s server) {
 		"cannot share an iss":                {"issuer": "https://plain.example"},
 		"not both":                           {"certificate": "x", "self_sign": object{}},
 		"not removed":                        {"certificate": ""},
-		"a shared secret has no certificate": {"certificate": "x"},
+		"can't have a certificate":           {"certificate": "x"},
 		"needs an RSA, ECDSA or Ed25519 key": {"self_sign": object{}},
 	} {
 		s.refuses("jwt/issuers/strict/versions/2", body, 400, text)
@@ -182,15 +182,15 @@ func certificates(s server) {
 		member["certificate"] = certificate
 		return member
 	}
-	s.refuses("jwt/issuers/cert", object{"outbound": true, "import": with(other)}, 400, "for another key")
-	s.refuses("jwt/issuers/cert", object{"issuer": "https://cert.example", "import": with(own)}, 400, "'certificate' is for outbound issuers")
+	s.refuses("jwt/issuers/cert", object{"outbound": true, "import": with(other)}, 400, "doesn't match the public key")
+	s.refuses("jwt/issuers/cert", object{"issuer": "https://cert.example", "import": with(own)}, 400, "'certificate' is only for outbound issuers")
 	s.issuer("cert", object{"outbound": true, "import": with(own)})
 	if r := s.read("jwt/issuers/cert/versions/1"); r.Text("data", "certificate") != own || r.Text("data", "certificate_expiry") == "" {
 		s.t.Errorf("the version is %s", r)
 	}
 	s.post("jwt/issuers/cert/profiles/p", object{"audience": []string{"api"}, "header": object{"x5t#S256": true}})
 	s.post("jwt/rotate/cert", nil)
-	s.refuses("jwt/issuers/cert/versions/2", object{"certificate": own}, 400, "for another key")
+	s.refuses("jwt/issuers/cert/versions/2", object{"certificate": own}, 400, "doesn't match the public key")
 	s.refuses("jwt/rotation/cert/activate", nil, 400, "from a certificate, and version 2 has none")
 	s.post("jwt/issuers/cert/versions/2", object{"self_sign": object{}})
 	s.post("jwt/rotation/cert/activate", nil)

@@ -279,7 +279,7 @@ func TestRandom(t *testing.T) {
 	for i := range many {
 		many[i] = object{"bytes": 128 << 10}
 	}
-	apitest.WantText(t, apitest.WantError(t, n.Post("transit/random", n.Root(), object{"batch_input": many}), 400, "bad_request"), "in several requests")
+	apitest.WantText(t, apitest.WantError(t, n.Post("transit/random", n.Root(), object{"batch_input": many}), 400, "bad_request"), "into several requests")
 	apitest.WantStatus(t, n.Post("transit/random", n.Root(), object{"batch_input": many[:8]}), 200)
 }
 

@@ -123,7 +123,7 @@ func TestImportedKeyVerifiesEarlierSignatures(t *testing.T) {
 	if apitest.Number(t, r, "data", "latest_version") != 2 || !next.PublicKey.Equal(fixture.PublicKey(t, r, 2)) {
 		t.Errorf("%s", r)
 	}
-	apitest.WantText(t, apitest.WantError(t, n.Post("transit/keys/web/import_version", n.Root(), object{"ciphertext": o.Wrapped(private)}), 400, "bad_request"), "version 1 of web already")
+	apitest.WantText(t, apitest.WantError(t, n.Post("transit/keys/web/import_version", n.Root(), object{"ciphertext": o.Wrapped(private)}), 400, "bad_request"), "already imported as version 1 of web")
 	r = n.Must("transit/keys/hmac/import_version", object{"ciphertext": o.Wrapped(fixture.RandomBytes(64))})
 	if apitest.Number(t, r, "data", "key_size") != 64 {
 		t.Errorf("%s", r)
@@ -219,7 +219,7 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 		"a version of none":         {"none/import_version", object{"ciphertext": ed}, "key_not_found", "use the import/ endpoint"},
 		"over an issuer's":          {"acme/import", object{"type": "ed25519", "ciphertext": ed}, "key_bound_to_issuer", ""},
 		"a version of an issuer's":  {"acme/import_version", object{"ciphertext": ed}, "key_bound_to_issuer", ""},
-		"a version, by its number":  {"given/import_version", object{"ciphertext": ed, "version": 1}, "bad_request", "has its private key"},
+		"a version, by its number":  {"given/import_version", object{"ciphertext": ed, "version": 1}, "bad_request", "already has a private key"},
 		"a version, its public key": {"given/import_version", object{"public_key": "PEM"}, "bad_request", "must be PEM"},
 	} {
 		if strings.HasPrefix(c.path, "given/") && n.Get("transit/keys/given", n.Root()).Status == 404 {
@@ -287,7 +287,7 @@ func TestImportedIssuerKeyVerifiesEarlierTokens(t *testing.T) {
 		}
 		apitest.WantText(t, apitest.WantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.Wrapped(c.next), "kid": kid}}), 400, "bad_request"), "has, or had, this kid")
 		if c.alg != "HS512" { // the node detects a key that is imported twice by its public key, which an HMAC key lacks
-			apitest.WantText(t, apitest.WantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.Wrapped(c.key), "kid": "other"}}), 400, "bad_request"), "is version 1 of "+name)
+			apitest.WantText(t, apitest.WantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.Wrapped(c.key), "kid": "other"}}), 400, "bad_request"), "imported as version 1 of "+name)
 		}
 		r = n.Must("jwt/rotate/"+name, object{"import": object{"ciphertext": o.Wrapped(c.next), "kid": "next-of-" + name}})
 		if !bytes.Contains(r.Body, []byte(`"imported":true`)) || apitest.Number(t, r, "data", "pending_version") != 2 {

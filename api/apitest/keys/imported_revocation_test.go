@@ -60,7 +60,7 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		n.Policy("blue", `path "jwt/compromise/blue" { capabilities = ["update", "sudo"] }`)
 		limited := fixture.NewToken(t, n, n.Root(), object{"policies": "blue"}).Text("auth", "client_token")
 		r := n.Post("jwt/compromise/blue", limited, object{"kid": "a", "dry_run": true})
-		if apitest.WantWarning(t, r, "may not read"); strings.Contains(r.String(), "green") {
+		if apitest.WantWarning(t, r, "don't have permission to read"); strings.Contains(r.String(), "green") {
 			t.Errorf("names an issuer that the caller may not read: %s", r)
 		}
 		apitest.WantWarning(t, n.Must("jwt/compromise/blue", object{"kid": "a"}), "version 1 of the key raw")

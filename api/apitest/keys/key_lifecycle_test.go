@@ -60,7 +60,7 @@ func TestRefusalsOfDeleteUndeleteAndTrim(t *testing.T) {
 	n.Must(path+"/rotate", nil)
 	n.Must(path+"/rotate", nil)
 	for text, body := range map[string]any{
-		"missing": nil, "not positive": object{"min_available_version": 0}, "min_encryption_version": object{"min_available_version": 2},
+		"is required": nil, "must be at least 1": object{"min_available_version": 0}, "min_encryption_version": object{"min_available_version": 2},
 	} {
 		apitest.WantText(t, apitest.WantError(t, trim(body), 400, "bad_request"), text)
 	}

@@ -168,7 +168,7 @@ func TestHMACRefuses(t *testing.T) {
 		{"keys/k", object{"type": "hmac", "key_size": 31}, "bad_request", "32 to 512"},
 		{"keys/k", object{"type": "hmac", "key_size": "513"}, "bad_request", "32 to 512"},
 		{"keys/k", object{"type": "hmac", "key_size": -32}, "bad_request", "32 to 512"},
-		{"keys/k", object{"type": "ed25519", "key_size": 32}, "bad_request", "other types take none"},
+		{"keys/k", object{"type": "ed25519", "key_size": 32}, "bad_request", "omit it for other types"},
 	} {
 		apitest.WantText(t, apitest.WantError(t, n.Post("transit/"+c.path, n.Root(), c.body), 400, c.code), c.text)
 	}

@@ -228,7 +228,7 @@ func (l *upgradedLogins) refresh(idTokens bool) {
 // during checks that an upgraded node makes nothing that the last node, which is not upgraded, would misjudge.
 func (l *upgradedLogins) during(n *apitest.Node) {
 	t, old := l.t, l.c.Nodes[2]
-	if r := n.Must(upgradedProfile, object{"scopes": []string{"openid"}}); !strings.Contains(string(r.Body), "gives no ID tokens") {
+	if r := n.Must(upgradedProfile, object{"scopes": []string{"openid"}}); !strings.Contains(string(r.Body), "no ID tokens are issued") {
 		t.Errorf("no warning in %s", r)
 	}
 	bound := fixture.SampleClient("access")

@@ -138,7 +138,7 @@ func TestOutboundIssuer(t *testing.T) {
 
 	p.visit("#/issuers?issuer=entra")
 	p.choose(more, "Mark as compromised…")
-	p.Await("Version 1 never signs again", "issues no tokens until you activate another version", "the partner accepts this key until you remove it there")
+	p.Await("Version 1 never signs again", "issues no tokens until you activate another version", "keeps accepting this key until you remove it there")
 	p.lacks("cached JWKS")
 	p.Fill("Reason", "a laptop was lost")
 	p.Fill("Type entra to confirm", "entra")

@@ -298,7 +298,7 @@ func TestIssuersTransitKeys(t *testing.T) {
 	p.Fill("State", "retired")
 	runIssuersCommand(p, n, "signet key state", "")
 	p.Click("Re-enable")
-	p.Await("is retired and cannot become retired")
+	p.Await("because it is already retired")
 
 	backup := filepath.Join(t.TempDir(), "backup")
 	var saved bytes.Buffer
