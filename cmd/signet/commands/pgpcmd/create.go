@@ -59,11 +59,13 @@ OpenPGP signatures until you retire it.`,
 				"to change when this one expires, run: signet pgp renew "+k.Args("--ttl DURATION"))
 		}
 		if data, err = k.create(ctx, c, remote, name, *ttl); err != nil {
-			return err
+			const signatures = 2 // the self-signature and the revocation
+			return k.withApprovalHint(err, "create", remote.Version(), signatures)
 		}
 		warnOfShortTTL(c, k, *ttl, remote.Version())
 		if data.SigningVersion != remote.Version() {
-			c.Note(fmt.Sprintf("version %d keeps signing; when your verifiers have the new certificate, run: signet key state %s",
+			c.Note(fmt.Sprintf("version %d keeps signing until you retire it; "+
+				"when your verifiers have the new certificate, run: signet key state %s",
 				data.SigningVersion, k.Args(strconv.Itoa(data.SigningVersion), "retired")))
 		}
 		return printCertificates(c, data)
