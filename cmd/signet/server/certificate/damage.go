@@ -3,20 +3,10 @@
 package certificate
 
 import (
-	"encoding/pem"
 	"fmt"
 	"os"
-	"regexp"
 
 	"github.com/signet-kms/signet/client/savedtext"
-)
-
-// These match the first and last lines of a certificate that isn't commented out, even if they have lost dashes.
-var (
-	firstLine = regexp.MustCompile(`(?m)^[^#\n]*BEGIN CERTIFICATE-*$`)
-	lastLine  = regexp.MustCompile(`(?m)^[^#\n]*END CERTIFICATE-*$`)
-	// disabled matches a certificate whose first line is commented out.
-	disabled = regexp.MustCompile(`(?m)^.*#.*BEGIN CERTIFICATE-*\n[^-]*-+END CERTIFICATE-*$`)
 )
 
 // CheckIntact returns an error if a file contains a damaged certificate, which Go's PEM decoder would skip silently.
@@ -29,19 +19,9 @@ func CheckIntact(file string) error {
 	if err != nil {
 		return nil
 	}
-	text = disabled.ReplaceAll(text, nil)
 
-	intact := 0
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			intact++
-		}
-	}
-
-	total := max(len(firstLine.FindAll(text, -1)), len(lastLine.FindAll(text, -1)))
-	if intact < total {
-		return fmt.Errorf("%s has an incomplete certificate, so only %d of %d can be used; copy the file again",
-			file, intact, total)
+	if err := savedtext.CheckPEM(text); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
 	}
 	return nil
 }

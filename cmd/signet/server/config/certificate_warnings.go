@@ -10,10 +10,10 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
-// warnOfCertificates warns about damaged certificates in the CA bundles and client certificates of every block.
+// warnOfCertificates warns about damaged certificates in the files that any block names.
 // The node still starts, because it may need only the other certificates in the file.
 func (c *Config) warnOfCertificates() {
-	fields := []string{"tls_ca_cert", "tls_client_cert", "tls_client_ca_file", "leader_ca_cert_file"}
+	fields := []string{"tls_cert_file", "tls_ca_cert", "tls_client_cert", "tls_client_ca_file", "leader_ca_cert_file"}
 
 	for _, a := range attributesOf(c.body) {
 		value := valueOf(a)

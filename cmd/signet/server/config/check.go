@@ -27,7 +27,6 @@ func Check(file string) (warnings []error, err error) {
 	if c.body != nil && !c.incomplete { // otherwise some paths and addresses are unknown
 		found := errors.Join(c.refuseDevData(), c.checkCertificate(), c.checkMachine(closedToUser(c.storeDir())), c.checkLaterFiles())
 		err = c.collectErrors(flattenErrors(err), found)
-		c.warnOfDamagedCertificates()
 		c.warn(c.CheckOwner("signet server"))
 	}
 	c.warn(c.ignoredVariables())

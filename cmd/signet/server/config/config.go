@@ -87,7 +87,6 @@ func (c *Config) Prepare() error {
 	if err := c.collectErrors(nil, errors.Join(c.loadTLS(), c.checkAddresses(c.heldByNode))); err != nil {
 		return err
 	}
-	c.warnOfDamagedCertificates()
 	return c.withLine(c.makeDataDir())
 }
 
