@@ -135,7 +135,7 @@ func (r *run) addChanges(ctx context.Context, rep *report) error {
 	f := r.filter
 	f.Outcome = "ok"
 	f.Kind = "change"
-	counts, err := r.sys.CountAudit(ctx, f, []string{"fields.role", "who", "operation"}, 0)
+	counts, err := r.countCallers(ctx, f, []string{"fields.role", "who", "operation"})
 	if err != nil {
 		return err
 	}
