@@ -9,7 +9,7 @@
 // Accepted input is unambiguous. A token that two parsers could interpret differently is rejected
 // before any key is used, and the key, never the token, determines the signature algorithm.
 //
-// The server and package verify share it. It is not part of the SDK's compatibility promise.
+// The server and package verify share it.
 //
 // Start reading at Parse in compact.go, then Header in header.go and Alg.Check in alg.go. For keys
 // see ParseJWK, for encryption ParseEncrypted, and for claims ParseClaims and Claims.Check.
