@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -45,6 +46,10 @@ type use struct {
 
 // Counts sums up the pages of a count of successful uses. The zero value is ready to use.
 type Counts struct {
+	// FormerNodesUntil is set if the count lacks the logs of nodes that left the cluster during or after its period.
+	// Those nodes can't have used a key or a version that was created after this time.
+	FormerNodesUntil time.Time
+
 	uses map[string]*use // a key's name, with the path that its records have → its use
 }
 

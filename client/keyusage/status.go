@@ -20,7 +20,12 @@ const nameWasShared = "another key has had the same name, so some records could 
 // the finished count, and inventory.Keys must contain the keys of all mounts. Set nodesLeftOut if the count skipped
 // the log of any node.
 func (c *Counts) Apply(inventory *wire.AuditInventory, nodesLeftOut bool) {
-	logs := coverage{AuditUsage: inventory.Usage, now: inventory.Time, nodesLeftOut: nodesLeftOut}
+	logs := coverage{
+		AuditUsage:       inventory.Usage,
+		now:              inventory.Time,
+		nodesLeftOut:     nodesLeftOut,
+		formerNodesUntil: c.FormerNodesUntil,
+	}
 	unclaimed := c.followMoves(inventory.Keys)
 
 	var inDoubt []string
@@ -94,8 +99,9 @@ func (c *Counts) followMoves(keys []wire.AuditKey) map[string]wire.AuditTally {
 // coverage describes the logs that were counted.
 type coverage struct {
 	wire.AuditUsage
-	now          time.Time
-	nodesLeftOut bool
+	now              time.Time
+	nodesLeftOut     bool
+	formerNodesUntil time.Time
 }
 
 // judge returns the usage of a key or a version. doubt is a reason to distrust the tally, or "".
@@ -150,6 +156,9 @@ func (c *coverage) missingSince(created time.Time) string {
 	switch {
 	case c.Incomplete:
 		return "some audit records of the period are missing or can't be trusted"
+	case created.Before(c.formerNodesUntil):
+		return "the audit logs of former nodes may have records from before " +
+			c.formerNodesUntil.UTC().Format(time.RFC3339)
 	case c.nodesLeftOut:
 		return "the audit logs of some nodes were left out"
 	}

@@ -91,6 +91,17 @@ func TestAuditSearchNamesSealedAndKilledNodes(t *testing.T) {
 	apitest.WantStatus(t, alive.DoRetrying("POST", "sys/storage/raft/remove-peer", root, fixture.ServerID(killed.ID())), 204)
 	wantExit("count", 5, missing(killed)+"was removed")
 	wantExit("count --skip-removed", 0)
+	wantExit("report --keys -o csv", 5, missing(killed)+"was removed", "former nodes")
+
+	later := time.Now().UTC().Add(time.Hour)
+	query := client.InventoryQuery{Key: "web", Usage: "keys", From: later, To: later.Add(time.Hour)}
+	inventory, err := alive.Client(root).Sys().KeyInventory(t.Context(), query)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := inventory.Keys[0].Usage; got.Status != "unused" {
+		t.Errorf("usage in a period after the removal is %+v, want unused", got)
+	}
 }
 
 // followAudit starts "signet audit tail -f". await returns once the command has printed a text.

@@ -71,7 +71,15 @@ func (s *Service) inventoryWithUsage(ctx context.Context, c *node.Call, q *inven
 		return wire.AuditInventory{Time: out.Time, Usage: out.Usage}, s.paused.put(id, count)
 	}
 
+	former, err := s.formerLogsOf(c, q, out.Usage.From)
+	if err != nil {
+		return wire.AuditInventory{}, err
+	}
+
+	// Former nodes affect only the keys that they knew, so Apply must not see their gaps in the coverage.
+	count.counts.FormerNodesUntil = former.until
 	count.counts.Apply(&out, len(q.nodes) > 0 || q.skipRemoved)
+	out.Usage.Extend(former.AuditCoverage)
 	if q.usage == keyusage.ByOperation {
 		out.Usage.Uses = count.counts.Uses()
 	}
@@ -106,7 +114,7 @@ func newUsageCount(inventory wire.AuditInventory, q *inventoryQuery) *usageCount
 		query: &query{
 			terms:       terms{Mode: counting, Filter: filter, By: keyusage.Columns(detail)},
 			nodes:       q.nodes,
-			skipRemoved: q.skipRemoved,
+			skipRemoved: true, // see formerLogsOf
 		},
 	}
 }
@@ -123,7 +131,6 @@ func (s *Service) countPage(ctx context.Context, c *node.Call, count *usageCount
 	if err != nil {
 		return err
 	}
-	f.checkRebuild()
 	f.round(ctx)
 	if ctx.Err() != nil { // a retry must not continue a count in which every node seems to have failed
 		return errs.Errorf(errs.Busy, "the count of key usage was interrupted; try again")
