@@ -55,7 +55,6 @@ var objectKinds = map[string]objectKind{
 		},
 		related: []string{operationMove, operationDisable},
 		inAuth:  true,
-		anyCase: true,
 	},
 	"auth": {
 		noun:    "auth method",

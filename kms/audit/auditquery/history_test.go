@@ -72,6 +72,19 @@ func TestPartialUpdateRecordsTheWholeRole(t *testing.T) {
 	wantEqual(t, "policies", "a, b", change.Settings["token_policies"])
 }
 
+func TestRolesThatDifferInCaseHaveSeparateHistories(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Role("web", wire.AppRoleRequest{})
+	n.Role("Web", wire.AppRoleRequest{})
+
+	for _, name := range []string{"approle/web", "approle/Web"} {
+		changes := historyOf(n, "kind=role&name="+name)
+		wantEqual(t, "number of changes", 1, len(changes))
+		wantEqual(t, "name", name, changes[0].Name)
+	}
+}
+
 func TestLargeRecordKeepsItsDifferences(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
