@@ -108,8 +108,12 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 		f := r.filter
 		f.Outcome, f.Operation = outcome, operation
 		var counts wire.AuditCounts
-		if err == nil {
+		switch {
+		case err != nil:
+		case r.format == formatTable && r.ToTerminal():
 			counts, err = r.countCallers(ctx, f, by)
+		default: // scripts depend on display names in these sections
+			counts, err = r.sys.CountAudit(ctx, f, by, 0)
 		}
 		rep.extend(counts)
 		return counts.Groups
@@ -127,6 +131,8 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 	for _, g := range byCaller(count("refused", "", "fields.role", "who", "operation", "code")) {
 		rep.Refusals = append(rep.Refusals, callerTally{Who: g.Values[0], Operation: g.Values[1], Code: g.Values[2], AuditTally: g.AuditTally})
 	}
+
+	slices.SortFunc(rep.Nodes, func(a, b wire.AuditNode) int { return cmp.Compare(a.Node, b.Node) })
 	return rep, err
 }
 

@@ -115,3 +115,29 @@ func TestReportAndCountReadEveryPage(t *testing.T) {
 		t.Errorf("%+v, %v", sum, err)
 	}
 }
+
+func TestReportKeepsDisplayNamesForScripts(t *testing.T) {
+	t.Parallel()
+	r := runAgainst(t, func(req *http.Request) any {
+		if req.FormValue("outcome") != "refused" {
+			return struct{}{}
+		}
+
+		values := []string{"", "approle", "transit/sign", "permission_denied"}
+		if strings.Contains(req.URL.RawQuery, wire.AuditCallerRole) {
+			values = append(values, "billing")
+		}
+		return wire.AuditCounts{Groups: []wire.AuditGroup{{Values: values}}}
+	})
+
+	for _, format := range []string{formatTable, formatCSV, formatJSON} {
+		r.format = format
+		rep, err := r.buildReport(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := rep.Refusals[0].Who; got != "approle" {
+			t.Errorf("%s: who is %q, want approle", format, got)
+		}
+	}
+}
