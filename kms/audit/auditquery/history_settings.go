@@ -59,7 +59,7 @@ func readSettings(r *record, change *wire.AuditChange) {
 		change.Incomplete = true
 		change.Notes = append(change.Notes, "The record was too large, so it lacks "+omitted+" of the settings.")
 	} else if change.Action == wire.AuditUpdated && len(changed) == 0 {
-		change.Notes = append(change.Notes, "No recorded setting changed. Comments and secrets aren't recorded.")
+		change.Notes = append(change.Notes, "No recorded setting changed. Comments aren't recorded.")
 	}
 }
 

@@ -24,6 +24,6 @@ func (history) Config(config *authstate.ExternalConfig) changes.Object {
 	return changes.Object{
 		Declared: settings.For[wire.JWTAuthConfigRequest](),
 		Data:     describeConfig(config.JWT),
-		More:     map[string]any{"oidc_client_secret": len(config.JWT.ClientSecret) != 0},
+		More:     map[string]any{"oidc_client_secret": changes.Secret(config.JWT.ClientSecret)},
 	}
 }

@@ -18,6 +18,6 @@ func (history) Config(config *authstate.ExternalConfig) changes.Object {
 	return changes.Object{
 		Declared: settings.For[wire.KubernetesConfigRequest](),
 		Data:     describeConfig(config.Kubernetes),
-		More:     map[string]any{"token_reviewer_jwt": len(config.Kubernetes.Reviewer) != 0},
+		More:     map[string]any{"token_reviewer_jwt": changes.Secret(config.Kubernetes.Reviewer)},
 	}
 }

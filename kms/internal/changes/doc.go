@@ -3,7 +3,7 @@
 // It has no list of settings. It takes their names from the request type's declaration (see package settings), and
 // their values from what a read of the resulting object returns. A new setting is therefore recorded automatically.
 //
-// No secret reaches a record. A wire.Secret is only marked as set, a setting with api:"hmac" becomes an HMAC, PEM
+// No secret reaches a record. A wire.Secret, a setting with api:"hmac", and a password in a URL become HMACs, PEM
 // blocks become fingerprints, and all other text is scrubbed. A record that lacks a setting says so.
 //
 // Start reading at [Note].

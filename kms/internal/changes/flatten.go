@@ -73,7 +73,7 @@ func (f *flattened) addFields(prefix string, declared []settings.Field, data map
 		inner, _ := value.(map[string]any)
 		switch {
 		case field.Type == reflect.TypeFor[wire.Secret]():
-			f.set(name, "(secret)")
+			f.add(name, value, true)
 		case field.Type.Kind() == reflect.Map:
 			for _, key := range slices.Sorted(maps.Keys(inner)) {
 				f.add(name+"."+key, inner[key], field.HMAC)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/settings"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestFlatten(t *testing.T) {
@@ -44,7 +45,7 @@ func TestFlatten(t *testing.T) {
 		"off":           "false",
 		"empty":         "[]",
 		"ttl":           "1m30s",
-		"secret":        "(secret)",
+		"secret":        "HMAC",
 		"id":            "HMAC",
 		"jwks_url":      "https://idp.example/keys?HMAC",
 		"ca":            Fingerprint([]byte("-----BEGIN damaged")),
@@ -56,5 +57,40 @@ func TestFlatten(t *testing.T) {
 	got := flattenObject(Object{Declared: settings.For[request](), Data: data}, hash)
 	if diff := cmp.Diff(want, got.values); diff != "" {
 		t.Errorf("settings (-want +got):\n%s", diff)
+	}
+}
+
+func TestCredentialsInURLsAreHidden(t *testing.T) {
+	t.Parallel()
+	f := &flattened{hash: func(_, _ string) string { return "HMAC" }}
+	for _, tc := range []struct{ name, text, want string }{
+		{"description", "see https://key@a.example/x?token=t now", "see https://HMAC@a.example/x?HMAC now"},
+		{"description", "why? ask bo@a.example", "why? ask bo@a.example"},
+		{"owner", "postgres://bo:p@ss@db.example/x", "postgres://HMAC@db.example/x"},
+		{"bound_subject", "ssh://git@a.example:22/x@main", "ssh://git@a.example:22/x@main"},
+		{"redirect_uris", "https://a.example:8443/?tenant=a", "https://a.example:8443/?tenant=a"},
+	} {
+		if got := f.hideInText(tc.name, tc.text); got != tc.want {
+			t.Errorf("%s %q is recorded as %q, want %q", tc.name, tc.text, got, tc.want)
+		}
+	}
+}
+
+func TestReplacedSecretIsADifference(t *testing.T) {
+	t.Parallel()
+	recorded := func(secret string) string {
+		object := Object{
+			Declared: settings.For[wire.JWTAuthConfigRequest](),
+			More:     map[string]any{"oidc_client_secret": Secret(stored.Secret(secret))},
+		}
+		hash := func(_, _, value string) string { return "HMAC of " + value }
+		return flattenObject(object, hash).values["oidc_client_secret"]
+	}
+
+	if got := recorded(""); got != "" {
+		t.Errorf("an unset secret is recorded as %q", got)
+	}
+	if got := recorded("old"); got == recorded("new") {
+		t.Errorf("both secrets are recorded as %q", got)
 	}
 }

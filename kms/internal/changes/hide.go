@@ -4,11 +4,29 @@ import (
 	"crypto/sha256"
 	"encoding/pem"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
+
+// The parts of a URL that can be credentials. Each pattern's group is the part to hide.
+var (
+	urlPassword = regexp.MustCompile(`://([^\s/?#]*:[^\s/?#]*)@`)
+	urlUser     = regexp.MustCompile(`://([^\s/?#]+)@`)
+	urlQuery    = regexp.MustCompile(`://[^\s?]+\?(\S+)`)
+)
+
+// Secret returns the value of a stored secret for [Object.More]. The record gets an HMAC of that value, which shows
+// when the secret was replaced.
+func Secret(secret stored.Secret) string {
+	if len(secret) == 0 {
+		return ""
+	}
+	return Fingerprint([]byte(string(secret)))
+}
 
 // hideSecrets returns a copy of a JSON value without the secrets that people put into ordinary settings.
 func (f *flattened) hideSecrets(name string, value any) any {
@@ -42,7 +60,22 @@ func (f *flattened) hideInText(name, text string) string {
 	if hasQuery && strings.HasSuffix(name, "_url") {
 		return gate.Scrub(address) + "?" + f.hash(name, query)
 	}
-	return gate.Scrub(text)
+
+	// In other settings, such as a redirect URI, a URL's user name and query are part of what the object allows.
+	text = gate.Scrub(text)
+	if name == "description" {
+		return f.hashMatches(name, f.hashMatches(name, text, urlUser), urlQuery)
+	}
+	return f.hashMatches(name, text, urlPassword)
+}
+
+// hashMatches replaces the group of each match with its HMAC.
+func (f *flattened) hashMatches(name, text string, pattern *regexp.Regexp) string {
+	return pattern.ReplaceAllStringFunc(text, func(match string) string {
+		at := pattern.FindStringSubmatchIndex(match)
+		start, end := at[2], at[3]
+		return match[:start] + f.hash(name, match[start:end]) + match[end:]
+	})
 }
 
 // fingerprints returns the fingerprint of each PEM block, or of the whole text if it has no valid block.

@@ -20,7 +20,7 @@ type Object struct {
 	Data     any              // what a read returns, with the same JSON names
 
 	// More has the values that Data lacks. Unlike those of Data, they are recorded even if they aren't declared. For a
-	// secret, pass whether it is set.
+	// secret, pass the result of [Secret].
 	More map[string]any
 
 	// ID identifies the object among those of its kind, and is needed if it has HMACs. These differ between objects,
