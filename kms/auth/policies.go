@@ -59,6 +59,10 @@ func (s *Service) writePolicy(ctx context.Context, c *node.Call, name, text stri
 		if parsed.UsesWrapping() && c.View.Membership.Level < stored.VaultLevel { // older nodes would refuse every token with this policy
 			return nil, errs.Errorf(errs.ClusterLevel, "min_wrapping_ttl and max_wrapping_ttl need feature level %d of the cluster; upgrade every node first", stored.VaultLevel)
 		}
+		if policy.HasJSONHeader(text) && c.View.Membership.Level < stored.Release07Level {
+			return nil, errs.Errorf(errs.ClusterLevel, "a comment before a JSON policy needs feature level %d of the "+
+				"cluster; remove everything before the first {, or upgrade every node first", stored.Release07Level)
+		}
 		if c.View.Membership.Level < asWrittenLevel {
 			if text, err = policyForOlderNodes(c, parsed, text); err != nil {
 				return nil, err

@@ -86,3 +86,29 @@ func TestAPolicyThatIsWrittenDuringAnUpgrade(t *testing.T) {
 		t.Errorf("the stored policy: %v", err)
 	}
 }
+
+// An older node would deny every token that has a policy that it can't parse.
+func TestCommentBeforeJSONPolicyNeedsItsLevel(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+
+	for header, want := range map[string]error{
+		"\ufeff \r\n":      nil,
+		"# Managed\n":      errs.ClusterLevel,
+		"\ufeff/* a { */ ": errs.ClusterLevel,
+		"\u00a0":           errs.ClusterLevel,
+	} {
+		text := header + `{"path": {"a": {"policy": "read"}}}`
+		if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", text); err != nil {
+			t.Errorf("%q at the current level: %v", header, err)
+		}
+
+		c := n.RootCall("sys/policies/acl/p")
+		older := *c.View.State
+		older.Membership.Level = 11
+		c.View = c.View.WithState(&older)
+		if err := n.Auth.WritePolicy(t.Context(), c, "p", text); !errors.Is(err, want) {
+			t.Errorf("%q at level 11: got %v, want %v", header, err, want)
+		}
+	}
+}

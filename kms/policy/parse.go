@@ -30,7 +30,7 @@ type rule struct {
 	caps    Capability
 }
 
-// Parse parses a policy in Vault's HCL, or in JSON if the text starts with a brace.
+// Parse parses a policy in Vault's HCL, or in JSON if the text starts with a brace after any comments.
 //
 //	path "transit/sign/web" { capabilities = ["update"] }
 //	path "transit/keys/*"   { policy = "read" }
@@ -56,7 +56,8 @@ func Parse(name, text string) (*Policy, error) {
 		return nil, err
 	}
 	var err error
-	if strings.HasPrefix(strings.TrimLeft(p.text, " \t\r\n"), "{") {
+	if header, isJSON := jsonHeader(p.text); isJSON {
+		p.text = blanked(header) + p.text[len(header):]
 		err = p.parseJSON()
 	} else {
 		err = p.parseHCL()
