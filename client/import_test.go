@@ -64,7 +64,8 @@ func TestWrapKey(t *testing.T) {
 	}
 	for desc, bad := range map[string]string{
 		"nothing": "", "no PEM": "key", "a short key": publicPEM(t, &small.PublicKey), "two": to + to, "another type": strings.ReplaceAll(to, "PUBLIC KEY", "CERTIFICATE"),
-		"no SPKI": string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte("x")})),
+		"a damaged block first": to[1:] + to,
+		"no SPKI":               string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte("x")})),
 	} {
 		if _, err := WrapKey(bad, plain); !errors.Is(err, ErrWrappingKey) {
 			t.Errorf("%s: %v", desc, err)

@@ -10,11 +10,12 @@ import (
 )
 
 var (
-	// brokenBoundary matches what may be left of a BEGIN or END line.
-	brokenBoundary = regexp.MustCompile(`--\s?(BEGIN|END)\b|(CERTIFICATE|KEY|CRL|REQUEST)--|^-----B[EGI]*$`)
-	// base64Line matches a full line of a block's content. So does a fingerprint, which hexLine tells apart.
+	// brokenBoundary matches what may be left of a BEGIN or END line, but not a heading such as "--- END ---".
+	brokenBoundary = regexp.MustCompile(`--(BEGIN|END)[A-Z0-9 ]*(-|$)|^-----B[EGI]*$|` +
+		`(^|BEGIN |END )[A-Z0-9 ]*(CERTIFICATE|KEY|CRL|REQUEST)--`)
+	// base64Line matches a full line of a block's content. So do a fingerprint and a divider, which match noteLine.
 	base64Line = regexp.MustCompile(`^[A-Za-z0-9+/]{59,}={0,2}( |$)`)
-	hexLine    = regexp.MustCompile(`^[0-9A-Fa-f]+( |$)`)
+	noteLine   = regexp.MustCompile(`^([0-9A-Fa-f]+|[+/]+)( |$)`)
 )
 
 // PEMBlocks repairs text with [PEM], and returns all of its blocks. Unlike pem.Decode, which skips a damaged block,
@@ -67,7 +68,7 @@ func scanBlocks(text []byte) (blocks []*pem.Block, intact bool) {
 			begun := commentedOut || bytes.Contains(line, []byte("-----BEGIN "))
 			commentedOut = begun && !bytes.Contains(line, []byte("-----END "))
 
-		case brokenBoundary.Match(line), base64Line.Match(line) && !hexLine.Match(line):
+		case brokenBoundary.Match(line), base64Line.Match(line) && !noteLine.Match(line):
 			return blocks, false
 		}
 	}

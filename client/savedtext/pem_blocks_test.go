@@ -46,6 +46,8 @@ func TestPEMBlocksAcceptsOrdinaryBundles(t *testing.T) {
 		"quoted in a mail":  "-----Original Message-----\n> " + strings.ReplaceAll(good+good, "\n", "\n> "),
 		"OpenSSL's notes":   "Bag Attributes\n  localKeyID: 01\n" + good + "---\nsubject=CN=ca\n" + good,
 		"fingerprint":       good + strings.Repeat("ab", 32) + "\nRoot CA\n=======\n" + good,
+		"headings":          "--- BEGIN OUR CAS ---\n" + good + "--ROOT CERTIFICATE--\n" + good + "--- END ---\n",
+		"dividers":          strings.Repeat("/", 72) + "\n" + good + strings.Repeat("+", 72) + "\n" + good,
 		"commented block":   good + "# " + strings.ReplaceAll(good, "\n", "\n# ") + "\n" + good,
 		"commented opening": good + "#" + good + good,
 	} {

@@ -140,3 +140,25 @@ func TestCertificatesFromAProxy(t *testing.T) {
 		t.Errorf("the proxy's certificate counts as its client's: %v", err)
 	}
 }
+
+// If the decoder skipped a damaged block, the next certificate would pass for the client's own.
+func TestProxyHeaderWithDamagedPEMIsRejected(t *testing.T) {
+	t.Parallel()
+	decode := CertDecoderNamed("DER")
+	block := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("der")}))
+
+	if got, err := decode(block + block); got != "derder" {
+		t.Errorf("an intact chain: got %q, %v", got, err)
+	}
+
+	for name, text := range map[string]string{
+		"first dash lost":  block[1:] + block,
+		"invalid base64":   strings.Replace(block, "\n", "\n!", 1) + block,
+		"truncated":        block + block[:30],
+		"line breaks lost": strings.ReplaceAll(block, "\n", " ") + "\n" + block,
+	} {
+		if _, err := decode(text); err == nil {
+			t.Errorf("%s: the header was accepted", name)
+		}
+	}
+}
