@@ -28,6 +28,7 @@ type Env struct {
 	dashesAt       int    // number of arguments before "--", or -1
 
 	warnedOfAddress bool // a command may connect several times
+	promptedSecret  bool // whether the command has read from a hidden prompt
 
 	logins            *ownLogins // set by Execute
 	hasIdempotencyKey bool
@@ -164,6 +165,7 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 		}
 	}()
 	err := c.execute(ctx, root, args)
+	c.discardExtraInput(ctx)
 	code := report(c.Stderr, err)
 	if hint := typographyHint(args); hint != "" && (code == ExitUsage || errors.Is(err, fs.ErrNotExist)) && !strings.Contains(err.Error(), "typographic") {
 		_, _ = io.WriteString(c.Stderr, "hint: "+hint+"\n")

@@ -29,6 +29,7 @@ func (c *Env) PrintList(names []string, summary Summary) error {
 	case len(names) == 0:
 		c.Note("no " + summary.Plural + " found")
 	case summary.Read == nil:
+	case !c.Typed(): // extra requests could use up a script's token or its rate limit
 	case len(names) > maxSummarized:
 		c.Note(fmt.Sprintf("details aren't shown for more than %d %s", maxSummarized, summary.Plural))
 	default:

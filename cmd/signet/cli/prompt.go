@@ -131,6 +131,7 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 		_, _ = io.WriteString(c.Stderr, "\n")
 		return client.Secret{}, ctx.Err()
 	case got := <-done:
+		c.promptedSecret = true
 		_, _ = io.WriteString(c.Stderr, "\n")
 		text := secrettext.Parse(kind, string(got.text))
 		if errors.Is(got.err, io.EOF) || (got.err == nil && text == "") {
@@ -146,9 +147,23 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 	}
 }
 
+// discardExtraInput drops what was pasted at a hidden prompt but never read. The shell would otherwise run those lines,
+// which may be secrets, and save them in its history. In a script, they are left for the script's next command.
+func (c *Env) discardExtraInput(ctx context.Context) {
+	stillReading := ctx.Err() != nil // an interrupted prompt leaves its goroutine behind
+	if !c.promptedSecret || stillReading || !leadsForeground(c.Stdin) {
+		return
+	}
+
+	if drainTerminal(c.Stdin) {
+		c.Note("warning: ignored the extra lines that you entered, because a hidden prompt reads only one line; " +
+			"enter one value at each prompt, or pipe the values in")
+	}
+}
+
 // Confirm prints a warning and asks the user to type the given word. Any other input is an error.
 func (c *Env) Confirm(ctx context.Context, warning, word string) error {
-	_, _ = fmt.Fprintf(c.Stderr, "signet: %s\ntype %s to continue: ", warning, Printable(word))
+	_, _ = fmt.Fprintf(c.Stderr, "signet: %s\ntype %s to continue: ", redact(warning), Printable(redact(word)))
 	typed := make(chan string, 1)
 	// A terminal read cannot be interrupted. If ctx is canceled, this goroutine is left running
 	// until the process exits.

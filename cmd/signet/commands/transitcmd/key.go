@@ -126,8 +126,9 @@ func newKeyListCommand(c *cli.Env) *cobra.Command {
 		if *deleted {
 			return listDeleted(ctx, c, t)
 		}
-		if showsTableToPerson(c) {
-			return listForTerminal(ctx, c, t)
+		details := func() error { return listForTerminal(ctx, c, t) }
+		if done, err := c.PrintDetailsIfWanted(false, details); done {
+			return err
 		}
 		names, err := t.ListKeys(ctx)
 		if err != nil {
