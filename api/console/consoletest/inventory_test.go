@@ -21,7 +21,11 @@ func TestAuditorReviewsTheInventory(t *testing.T) {
 	n.Must("team/encrypt/orders", object{"plaintext": "aGk="})
 	n.Must("transit/keys/web", object{"type": "ed25519", "owner": "@web", "description": `=SUM(1,"2");+3`})
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example", "rotation": object{"period": "720h"}})
-	n.Policy("auditor", `path "sys/audit/*" { capabilities = ["read", "sudo"] }`)
+	n.Policy("auditor", `
+path "sys/audit/*"         { capabilities = ["read", "sudo"] }
+path "sys/policies/access" { capabilities = ["update", "sudo"] }`)
+	n.Policy("encrypters", `path "team/encrypt/orders" { capabilities = ["update"] }`)
+	n.Policy("verifiers", `path "jwt/verify/acme" { capabilities = ["update"] }`)
 	token := n.NewToken("auditor")
 
 	p := logIn(t, n, token, "#/keys")
@@ -46,9 +50,12 @@ func TestAuditorReviewsTheInventory(t *testing.T) {
 	p.Click("Requests")
 	p.Until(`document.querySelector("[data-row]")?.textContent === "team/orders"`)
 	p.Click("team/orders")
-	p.Await("Encrypts orders")
-	p.Until(`/v2.*(Just now|ago).*v1.*Never/.test(document.querySelector("tbody").textContent)`)
+	p.Await("Encrypts orders", "encrypters", "Top callers")
+	p.Until(`/v2.*(Just now|ago).*v1.*Never/.test(document.querySelector("main").textContent)`)
 	p.check("inventory-key")
+
+	p = logIn(t, n, token, "#/issuers?issuer=acme")
+	p.Await("Who has access", "verifiers")
 }
 
 func TestUserWithOneKeySeesIt(t *testing.T) {

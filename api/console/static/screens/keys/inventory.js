@@ -43,12 +43,13 @@ function MissingUsage({ data, filters }) {
   const ofKeys = data.keys.flatMap((/** @type {Fields} */ key) => key.usage.reason ?? []);
   const ofLogs = lacksOf([data.usage]);
   const reasons = ofLogs.length ? ofLogs : [...new Set(ofKeys)].map((reason) => `${capital(reason)}.`);
+  const allResponded = data.usage.nodes.every((/** @type {Fields} */ node) => node.answered);
   return (unknown > 0 || reasons.length > 0) && html`
     <${Notice} tone="warn">
       <b>The usage numbers are incomplete.</b>${" "}
       ${unknown > 0 && html`
         <a href=${href("keys", { ...filters, show: "unknown", offset: "" })}>${count(unknown, "key")}</a>
-        ${" "}may or may not be in use. A shorter period may be complete.`}
+        ${" "}may or may not be in use. ${allResponded && "A shorter period may be complete."}`}
       <${Sentences} list=${reasons} />
     <//>`;
 }

@@ -1,14 +1,16 @@
 // The page of a key or an issuer for an auditor, who can read the inventory but not the key itself.
 import { Loaded, Needs } from "../../parts/actions.js";
 import { Notice, Section } from "../../parts/controls.js";
+import { lastMonth, useCounts } from "../../parts/counts.js";
 import { html } from "../../parts/html.js";
 import { lastUsed, useInventory, useKeyUsage } from "../../parts/inventory.js";
-import { href } from "../../parts/route.js";
 import { dateOf } from "../../parts/time.js";
 import { Versions } from "../../parts/versions.js";
 import { Facts } from "../access/shared.js";
+import { WhoHasAccess } from "../access/who.js";
 import { Rule } from "../approvals/words.js";
 import { tagsOf, typeName } from "./describe.js";
+import { KeyUsage } from "./panels.js";
 
 /** @typedef {import("../../parts/inventory.js").Fields} Fields */
 
@@ -25,7 +27,13 @@ export function KeyFromInventory({ mount, name, lacks }) {
 
 /** @param {{ info: Fields, name: string, lacks: object }} props */
 function Summary({ info: key, name, lacks }) {
-  const used = useKeyUsage(key.mount, name, key.version + (key.rotating ? 1 : 0));
+  const counts = useCounts(lastMonth, { mount: key.mount, key: name, by: "caller,outcome", timed: true });
+  const used = useKeyUsage(key.mount, name, key.version + (key.rotating ? 1 : 0), counts.reload);
+
+  const isIssuer = key.kind === "issuer";
+  const target = isIssuer ? { issuer: name } : { mount: key.mount, key: name };
+  const pathToCheck = isIssuer ? `jwt/verify/${name}` : `${key.mount}/keys/${name}`;
+
   const columns = { Created: (/** @type {Fields} */ v) => dateOf(v.created), "Last used": used.column };
   const facts = [
     ["Description", key.description],
@@ -39,18 +47,19 @@ function Summary({ info: key, name, lacks }) {
     ["Next rotation", key.next_rotation ? dateOf(key.next_rotation) : "Manual"],
     ["Last used", lastUsed(used.usage)],
   ];
-  const log = href("audit", { key: name, mount: key.mount, time: "30d" });
 
   return html`
     <div class="columns">
       <div class="column">
+        <${WhoHasAccess} of=${target} check=${pathToCheck} />
         <${Versions} versions=${used.versions.slice(-50)} total=${used.versions.length} current=${key.version}
           columns=${columns} note=${used.note} />
       </div>
       <div class="column">
-        <${Section} title="Details" tools=${html`<a href=${log}>View in audit log</a>`}><${Facts} rows=${facts} /><//>
+        <${Section} title="Details"><${Facts} rows=${facts} /><//>
+        <${KeyUsage} counts=${counts} mount=${key.mount} name=${name} />
         ${key.approval_rule && html`<${Section} title="Approval rule"><${Rule} rule=${key.approval_rule} /><//>`}
       </div>
     </div>
-    <p class="small muted">This page shows only what the key inventory contains. <${Needs} lacks=${lacks} /></p>`;
+    <p class="small muted">The other settings aren't shown. <${Needs} lacks=${lacks} /></p>`;
 }

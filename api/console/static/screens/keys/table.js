@@ -70,13 +70,14 @@ export const inventoryColumns = (days) => [
   {
     title: "Last rotation",
     sort: "last-rotation",
+    look: "nowrap",
     label: "Last rotation",
     cell: (key) => key.last_rotation ? dateOf(key.last_rotation) : muted("None"),
   },
   {
     title: "Next rotation",
     sort: "next-rotation",
-    look: "optional",
+    look: "nowrap optional",
     cell: (key) => key.next_rotation ? dateOf(key.next_rotation) : muted("Manual"),
   },
   {
