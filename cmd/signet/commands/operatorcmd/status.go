@@ -3,6 +3,7 @@ package operatorcmd
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -59,10 +60,9 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 		cli.Row{"storage", s.Seal.StorageType},
 		cli.Row{"version", s.Seal.Version},
 	))
-	if format, _ := c.Format(); format == "table" && c.ToTerminal() && s.explanation() != "" {
-		c.Note(cli.Printable(s.explanation()))
+	if explainedQuorum := printReasons(c, s.explanation()); !explainedQuorum {
+		warnOfLostQuorum(c, s)
 	}
-	warnOfLostQuorum(c, s)
 	if s.Seal.SealWarning != "" {
 		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
 	}
@@ -100,6 +100,24 @@ func (s status) explanation() string {
 		return ""
 	}
 	return s.Health.Why
+}
+
+// printReasons says why nodes aren't serving, below the table at a terminal. It reports whether it printed a node's
+// own advice about a lost quorum, which is more specific than that of warnOfLostQuorum.
+func printReasons(c *cli.Env, reasons ...string) (explainedQuorum bool) {
+	if format, _ := c.Format(); format != "table" || !c.ToTerminal() {
+		return false
+	}
+
+	for _, reason := range reasons {
+		if reason != "" {
+			c.Note(cli.Printable(reason))
+		}
+		if strings.Contains(reason, "signet operator recover") {
+			explainedQuorum = true
+		}
+	}
+	return explainedQuorum
 }
 
 // warnOfLostQuorum explains what it means that none of the nodes has a leader. A node says so itself only after a

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -21,6 +22,15 @@ type nodeStatus struct {
 	err error
 }
 
+// failure describes the node's error for a terminal, and names the node once.
+func (n nodeStatus) failure() string {
+	text := cli.Describe(n.err)
+	if strings.Contains(text, n.Address) {
+		return text
+	}
+	return n.Address + ": " + text
+}
+
 // showStatuses prints the status of each node in cfg. If no node responds, it returns the first
 // node's error. If any node is sealed, it returns cli.ErrSealedShown.
 func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
@@ -30,7 +40,7 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	var reasons []string // these are too long for the table at a terminal, so they follow it
 	for _, n := range nodes {
 		if n.err != nil {
-			reasons = append(reasons, n.Address+": "+n.Error)
+			reasons = append(reasons, n.failure())
 			continue
 		}
 		if why := n.Status.explanation(); why != "" {
@@ -47,11 +57,7 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(nodeRows(nodes)...)); err != nil {
 		return err
 	}
-	if format, _ := c.Format(); format != "json" && c.ToTerminal() {
-		for _, reason := range reasons {
-			c.Note(cli.Printable(reason))
-		}
-	}
+	explainedQuorum := printReasons(c, reasons...)
 	findings := ""
 	for _, n := range nodes {
 		if n.err == nil {
@@ -73,7 +79,9 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 		c.Note(findings)
 	}
 	warnOfOtherClusters(c, nodes)
-	warnOfLostQuorum(c, responded...)
+	if !explainedQuorum {
+		warnOfLostQuorum(c, responded...)
+	}
 	if sealed {
 		return cli.ErrSealedShown
 	}

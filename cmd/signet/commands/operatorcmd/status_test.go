@@ -3,8 +3,10 @@ package operatorcmd
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -52,5 +54,19 @@ func TestLongHealthKeepsOtherRowsAligned(t *testing.T) {
 	}
 	if !strings.Contains(lines[1], reason) {
 		t.Errorf("the reason is missing:\n%s", &out)
+	}
+}
+
+func TestFailedNodeIsNamedOnce(t *testing.T) {
+	t.Parallel()
+	const address = "https://n2:8200"
+	for _, err := range []error{
+		&client.NetworkError{Address: address, Err: syscall.ECONNREFUSED},
+		errors.New("invalid response"),
+	} {
+		got := nodeStatus{Address: address, err: err}.failure()
+		if strings.Count(got, address) != 1 {
+			t.Errorf("%q doesn't name the node exactly once", got)
+		}
 	}
 }
