@@ -3,7 +3,6 @@
 package servercmd
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -134,27 +133,37 @@ func recoverCluster(ctx context.Context, c *cli.Env, q *cli.Confirmer, r *member
 // readNodeIDs reads the ids of the lost nodes: one line from a terminal, or everything from a
 // pipe. Ids are separated by commas or whitespace, and returned sorted and without duplicates.
 func readNodeIDs(c *cli.Env) ([]string, error) {
-	in := bufio.NewReader(io.LimitReader(c.Stdin, 64<<10))
-	var text string
-	if c.Interactive() {
-		c.Note("warning: a recovery can't be undone, and loses any write that only the lost nodes received, " +
-			"including revocations")
-		c.Note("enter the IDs of the permanently lost nodes, separated by spaces")
-		line, err := in.ReadString('\n')
-		if err != nil && err != io.EOF {
-			return nil, err
-		}
-		text = line
-	} else {
-		all, err := io.ReadAll(in)
-		if err != nil {
-			return nil, err
-		}
-		text = string(all)
+	text, err := askForLostNodes(c)
+	if err != nil {
+		return nil, err
 	}
+
 	ids := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 	slices.Sort(ids)
 	return slices.Compact(ids), nil
+}
+
+// askForLostNodes returns the text that was typed or piped in. It stops waiting if the command is interrupted.
+func askForLostNodes(c *cli.Env) (string, error) {
+	if !c.Interactive() {
+		text, err := c.ReadText("-", 64<<10)
+		return string(text), err
+	}
+
+	in, err := c.OpenInput("-")
+	if err != nil {
+		return "", err
+	}
+	defer in.Close()
+
+	c.Note("warning: a recovery can't be undone, and loses any write that only the lost nodes received, " +
+		"including revocations")
+	_, _ = io.WriteString(c.Stderr, "enter the IDs of the permanently lost nodes, separated by spaces: ")
+	line, err := in.ReadLine()
+	if errors.Is(err, io.EOF) {
+		return line, nil
+	}
+	return line, err
 }
 
 func describeSurvivor(found raftstore.Survivor, servers []raftstore.Server, memberList *raftstore.MemberList) recoveryReport {
