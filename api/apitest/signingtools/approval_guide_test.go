@@ -79,6 +79,7 @@ func TestApprovalGuide(t *testing.T) {
 	setup = replaceInGuide(t, setup, `"10m"`, `"28s"`)
 	admin.write("release.hcl", setup)
 	t.Log(admin.run(replaceInGuide(t, approvalGuideBlock(t, "signet apply"), "signet apply", "signet apply --yes")))
+	t.Log(admin.run(approvalGuideBlock(t, "signet pgp export release > release.asc")))
 	admin.run("signet apply -f release.hcl --dry-run")
 
 	approvers := []*host{admin.asGuideApprover(n, provider, "ana"), admin.asGuideApprover(n, provider, "bob")}
