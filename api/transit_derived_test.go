@@ -174,7 +174,7 @@ func TestRSAEncryptionOverHTTP(t *testing.T) {
 		c.says(400, "key_type_unsupported @does-not-support-associated-data", path+"rsa", item, sealed, "associated_data", "YQ==")
 		if path != "datakey/wrapped/" {
 			c.says(map[bool]int{true: 200, false: 400}[path == "rewrap/"], "@pkcs1v15-is-not-supported", path+"rsa", `{"batch_input":[`+item+`]}`, sealed, field, "pkcs1v15")
-			c.says(200, "each item has its own: ["+field+"]", path+"rsa", `{"batch_input":[{"plaintext":"aGk=","ciphertext":%q}],%q:"pkcs1v15"}`, sealed, field)
+			c.says(200, "in each item instead: ["+field+"]", path+"rsa", `{"batch_input":[{"plaintext":"aGk=","ciphertext":%q}],%q:"pkcs1v15"}`, sealed, field)
 		}
 	}
 }

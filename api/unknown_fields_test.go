@@ -24,7 +24,7 @@ func TestUnknownFieldsGetWarning(t *testing.T) {
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ecdsa-p256"}`)
 	do(s, "POST", "/v1/transit/keys/box", rootToken, ``)
 	const ignores = "Endpoint ignored these unrecognized parameters: "
-	const beside = "Endpoint ignored these parameters beside batch_input, where each item has its own: "
+	const beside = "Endpoint ignored these parameters outside batch_input; set them in each item instead: "
 	token, long := "sgt."+strings.Repeat("A", 43), strings.Repeat("Ab3/", 16)
 	for _, c := range []struct{ path, body, want string }{
 		{"transit/sign/k", `{"input":"aGk="}`, ""},

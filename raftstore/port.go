@@ -115,7 +115,7 @@ func (p *port) setMemberList(r *MemberList) {
 	var gone []net.Conn
 	for conn, was := range p.conns {
 		if m := r.Member(was.NodeID); m == nil || m.Removed || m.Incarnation != was.Incarnation || !bytes.Equal(m.TLSKey, was.TLSKey) {
-			p.log.Debug("disconnecting a node that is no longer a member", "node", was.NodeID)
+			p.log.Debug("disconnecting a node that is no longer in the cluster", "node", was.NodeID)
 			gone = append(gone, conn)
 		}
 	}

@@ -37,7 +37,7 @@ func serve(w http.ResponseWriter, r *http.Request, files map[string]*file) {
 	switch {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		h.Set("Allow", "GET, HEAD")
-		http.Error(w, "the console takes only GET and HEAD; the API is below /v1/", http.StatusMethodNotAllowed)
+		http.Error(w, "the console accepts only GET and HEAD; API paths begin with /v1/", http.StatusMethodNotAllowed)
 	case r.URL.Path == "/" || r.URL.Path == "/ui":
 		redirect(w, "ui/")
 	case r.URL.Path == "/ui/tokens/" || r.URL.Path == "/ui/receipts/":

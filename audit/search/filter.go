@@ -103,7 +103,7 @@ func (f *Filter) Validate() error {
 		return invalid("a hash cannot be empty")
 	}
 	if len(f.Hashes) > MaxHashes {
-		return invalid("at most %d hashes can be searched for at once", MaxHashes)
+		return invalid("a search accepts at most %d hashes", MaxHashes)
 	}
 	switch {
 	case f.Kind != "" && !slices.Contains(Kinds(), f.Kind):

@@ -62,7 +62,7 @@ func Thumbprint(spki []byte) (string, error) {
 func (k *JWK) Thumbprint() (string, error) {
 	spki, err := k.SPKI()
 	if err != nil {
-		return "", unsupportedKey("it has no SPKI")
+		return "", unsupportedKey("it can't be encoded as a DER public key (SPKI)")
 	}
 	return Thumbprint(spki)
 }
@@ -80,7 +80,7 @@ func encodeKey(spki []byte) (*encodedKey, error) {
 	}
 	parsed, err := x509.ParsePKIXPublicKey(spki)
 	if err != nil {
-		return nil, unsupportedKey("its SPKI cannot be read")
+		return nil, unsupportedKey("it isn't a valid DER public key (SPKI)")
 	}
 	switch k := parsed.(type) {
 	case *ecdsa.PublicKey:

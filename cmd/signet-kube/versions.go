@@ -61,7 +61,7 @@ func parseSigningKey(data *wire.KeyData) (*signingKey, error) {
 		key.versions = append(key.versions, next)
 	}
 	if key.current < 0 {
-		return nil, fmt.Errorf("the key %s has no version that signs: rotate it", data.Name)
+		return nil, fmt.Errorf("the key %s has no version that can sign; rotate the key", data.Name)
 	}
 	return key, nil
 }

@@ -100,7 +100,8 @@ func (b *Reader) next(name string) (int64, error) {
 		if name == fileMeta { // Vault's snapshots begin with a file of the same name
 			return 0, formatError("unexpected archive entry in place of %s: it is a repacked backup or another archive, such as a snapshot of Vault, which Signet cannot read", name)
 		}
-		return 0, formatError("unexpected archive entry in place of %s", name)
+		return 0, formatError("unexpected archive entry in place of %s: the backup was repacked or modified, "+
+			"so use the file as it was saved", name)
 	}
 	return h.Size, nil
 }

@@ -75,8 +75,8 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 // warnOfForeignSubjects warns of a subject that was probably meant for another issuer.
 func (r *revoker) warnOfForeignSubjects() {
 	others := slices.DeleteFunc(r.c.View.ForeignTree.Values(nil), func(f *issuerstate.Foreign) bool { return f.Name == r.issuer.Name })
-	r.warnOfUsers("'sub' has a foreign issuer's subject prefix, but that issuer's tokens weren't revoked; "+
-		"repeat the request with the foreign issuer's name", func(it *RevokeRequest) bool {
+	r.warnOfUsers("'sub' starts with a foreign issuer's subject prefix, but that issuer's tokens weren't revoked; "+
+		"to revoke them too, pass that issuer's name instead of this one", func(it *RevokeRequest) bool {
 		return slices.ContainsFunc(others, func(f *issuerstate.Foreign) bool { return strings.HasPrefix(it.Subject, f.Rules.Prefix) })
 	})
 }

@@ -46,7 +46,8 @@ func (s *Service) confirmMembership(ctx context.Context) {
 	}
 	if err := s.queryMembership(ctx, member, last); err != nil {
 		s.loop.lastConfirmFailure = time.Now()
-		s.log.Debug("could not confirm the current member list with another node yet", "asked", member, "error", err)
+		s.log.Debug("could not confirm the current list of cluster nodes with another node yet", "asked", member,
+			"error", err)
 	}
 }
 
@@ -66,7 +67,7 @@ func (s *Service) queryMembership(ctx context.Context, member string, last uint6
 		return err
 	}
 	if len(resp.SHA256) != sha256.Size || resp.Index < last {
-		return errors.New("the other node responded with an outdated member list")
+		return errors.New("the other node responded with an outdated list of cluster nodes")
 	}
 	return s.machine.ConfirmMembership([sha256.Size]byte(resp.SHA256), resp.Index)
 }

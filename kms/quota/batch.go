@@ -47,7 +47,8 @@ func (s *Service) LimitItems(c *node.Call, count func() int) error {
 		for _, l := range in.limiters {
 			if burst := l.capacity / l.cost; n > burst && l.path.covers(c.Path) {
 				l.refused.Add(1)
-				return errs.Errorf(errs.BadRequest, "the batch has %d items, and the rate limit %s allows at most %d at once; send smaller batches", n, l.quota.Name, burst)
+				return errs.Errorf(errs.BadRequest, "the batch has %d items, but the rate limit %s allows at most "+
+					"%d in one request; send smaller batches", n, l.quota.Name, burst)
 			}
 		}
 	}

@@ -44,7 +44,8 @@ func warnOfSignOptions(c *node.Call, t keystate.KeyType, o keyring.Options) {
 	hashesItself := t.MLDSA() || t == keystate.Ed25519 && !o.Prehashed
 	warnIgnored(c, hashesItself && o.Hash != keyring.SHA256 && o.Hash != keyring.HashNone, "hash_algorithm", "this type of key signs the input itself")
 	// Vault demands pkcs1v15 beside the hash none, even for ECDSA.
-	warnIgnored(c, o.PKCS1v15 && !t.RSA() && o.Hash != keyring.HashNone, "signature_algorithm", "only RSA keys have a padding")
+	warnIgnored(c, o.PKCS1v15 && !t.RSA() && o.Hash != keyring.HashNone, "signature_algorithm",
+		"it selects a padding scheme, which only RSA keys use")
 	warnIgnored(c, o.Salt != keyring.SaltAuto && (!t.RSA() || o.PKCS1v15), "salt_length", "only RSA signatures with pss have a salt")
 }
 

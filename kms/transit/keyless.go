@@ -98,7 +98,8 @@ func (s Keyless) Random(c *node.Call, mount, source string, items []Item, batch 
 		},
 		process: func(it *Item) (r Result, err error) {
 			if it.Count == NoCount {
-				return r, errs.Errorf(errs.BadRequest, "the path must end in a number of bytes between 1 and %d, or in platform or all; format belongs in the body", MaxRandom)
+				return r, errs.Errorf(errs.BadRequest, "the path must end in a number of bytes between 1 and %d, "+
+					"as in random/32, or in a source ('platform' or 'all'); send 'format' in the body", MaxRandom)
 			}
 			if it.Count < 1 || it.Count > MaxRandom {
 				return r, errs.InField("bytes",

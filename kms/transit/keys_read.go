@@ -155,7 +155,8 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		out.plain = r.Plain
 		warnOfContext(c, k, r.Context)
 		warnIgnored(c, k.Derived && !k.Type.Asymmetric() && len(r.Context.Bytes) > 0, "context", "a symmetric key has no public key to derive")
-		warnIgnored(c, r.Only != 0 && !export && (r.After != nil || r.Limit != 0), "after and limit", "version selects one version")
+		warnIgnored(c, r.Only != 0 && !export && (r.After != nil || r.Limit != 0), "after and limit",
+			"the request asks for a single version")
 		if r.Only == 0 && r.After == nil && (r.Limit == 0 || export) {
 			warnOmitted(c, out, r.first(k))
 		}

@@ -221,10 +221,12 @@ func backupWarnings(b *keystate.KeyBackup, own *keystate.Key, droppedChains int)
 		}
 	}
 	if publicOnly > 0 {
-		out = append(out, fmt.Sprintf("versions with only a public key: %d; their hmac keys were not restored", publicOnly))
+		out = append(out, fmt.Sprintf("the backup has only a public key for %d of its versions, "+
+			"so their HMAC keys were not restored", publicOnly))
 	}
 	if droppedChains > 0 {
-		out = append(out, fmt.Sprintf("certificate chains that are not valid for their version: %d; they were not restored, set them with set-certificate", droppedChains))
+		out = append(out, fmt.Sprintf("skipped %d of the backup's certificate chains as invalid for their key "+
+			"versions; add new chains with 'signet key set-certificate'", droppedChains))
 	}
 	if own != nil {
 		added := b.Key.Latest - min(own.Latest, b.Key.Latest)

@@ -14,7 +14,8 @@ import (
 
 func createSecretID(rq *rest.Request, in *wire.SecretIDRequest) (*wire.SecretIDCreated, error) {
 	if in.SecretID.Reveal() != "" {
-		rq.Warnings().Warn("Endpoint ignored secret_id and generated one: a secret id of your choice goes to custom-secret-id")
+		rq.Warnings().Warn("Endpoint ignored secret_id and generated one: to choose the secret ID yourself, " +
+			"use the custom-secret-id endpoint")
 	}
 	return issueSecretID(rq, in, nil)
 }

@@ -179,7 +179,8 @@ func lookupToken(rq *rest.Request, ref auth.TokenRef, token string) (*wire.Token
 
 func renewSelf(rq *rest.Request, in *wire.RenewRequest) (rest.Issued, error) {
 	if in.Accessor != "" || in.Token.Reveal() != "" && in.Token.Reveal() != rq.Token {
-		rq.Warnings().Warn("Endpoint ignored token and accessor, and renewed the caller's own token: another goes to auth/token/renew or renew-accessor")
+		rq.Warnings().Warn("Endpoint ignored token and accessor, and renewed the caller's own token: " +
+			"to renew another token, use auth/token/renew or renew-accessor")
 	}
 	return renewToken(rq, auth.TokenRef{Self: true}, in, rq.Token)
 }

@@ -22,7 +22,8 @@ var (
 	errNamespace = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header X-Vault-Namespace")
 	errHost      = errs.New(http.StatusForbidden, wire.BadRequest, "a development node accepts "+
 		"requests only for a loopback host name, such as 127.0.0.1 or localhost")
-	errOverloaded              = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many large requests at once; try again shortly")
+	errOverloaded = errs.New(http.StatusServiceUnavailable, wire.Overloaded,
+		"too many large requests are in progress; try again shortly")
 	ErrBodyBroken              = errs.New(http.StatusBadRequest, wire.BadRequest, "the body ended early or could not be read")
 	errLimit                   = errs.New(http.StatusBadRequest, wire.BadRequest, "limit is not a number")
 	ErrDuplicateIdempotencyKey = errs.New(http.StatusBadRequest, wire.BadRequest, "only one Idempotency-Key header is allowed")

@@ -168,7 +168,8 @@ func (rq *Request) unreadParameters() string {
 	if names == nil {
 		return ""
 	}
-	return "Endpoint ignored these parameters of the query, which are unknown here, repeated or without a valid value: [" + strings.Join(names, " ") + "]"
+	return "Endpoint ignored these parameters of the query, which are unknown, repeated, or invalid: [" +
+		strings.Join(names, " ") + "]"
 }
 
 // GraceQuery is the query of a deletion that can be undone for a while.

@@ -123,7 +123,8 @@ func warnOutsideBatch(rq *rest.Request, fields ...sent) {
 		}
 	}
 	if len(names) > 0 {
-		rq.Warnings().Warn("Endpoint ignored these parameters beside batch_input, where each item has its own: [" + strings.Join(names, " ") + "]")
+		rq.Warnings().Warn("Endpoint ignored these parameters outside batch_input; " +
+			"set them in each item instead: [" + strings.Join(names, " ") + "]")
 	}
 }
 

@@ -25,7 +25,7 @@ func random(rq *rest.Request, in *wire.RandomRequest) (any, error) {
 			n = transit.NoCount
 		}
 		if item.Count = n; in.Bytes.Set && in.Bytes.Value != n {
-			rq.Warnings().Warn("Endpoint ignored bytes in the body: the path has another number")
+			rq.Warnings().Warn("Endpoint ignored bytes in the body: the number of bytes in the path takes precedence")
 		}
 	}
 	items, batch := []transit.Item{item}, in.BatchInput != nil

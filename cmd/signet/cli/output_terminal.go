@@ -106,6 +106,16 @@ var terminalText = map[place]map[string]string{
 
 		"none: the issuer is no https URL; say where verifiers find the keys with signet issuer config --jwks-uri": "" +
 			"none (the issuer isn't an HTTPS URL, so set one with signet issuer config --jwks-uri)",
+		"an opaque token that is cut off, or has other text in it": "" +
+			"the opaque token is truncated, or contains extra text",
+		"an opaque token that was changed, or is another issuer's": "" +
+			"the opaque token was modified, or comes from another issuer",
+		"a secret id, not a JWT; a client exchanges it at the token endpoint for an access token": "" +
+			"a secret ID, not a JWT; a client exchanges it at the token endpoint for an access token",
+		"it is bound to a key, and counts only with a DPoP proof; to check all else, add --allow-bound": "" +
+			"it is bound to a key, so it needs a DPoP proof; to verify it without one, add --allow-bound",
+		"this program does not know that reason; a newer one may": "" +
+			"this version of signet doesn't recognize the reason; upgrade it for an explanation",
 	},
 }
 

@@ -52,7 +52,8 @@ func claimSpellings(text string) [][]byte {
 // whether there are any.
 func warnOfUnhashedClaim(c *node.Call, issuer, claim string) bool {
 	if slices.Contains([]string{"iss", "iat", "nbf", "exp", "jti", "client_id"}, claim) {
-		c.Warn("the claim " + claim + " is never hashed: search by key, time, jti or application")
+		c.Warn("the claim " + claim + " is never hashed in the audit log, so this hash matches no records; " +
+			"search by key, time, jti, or application")
 		return true
 	}
 	var names []string

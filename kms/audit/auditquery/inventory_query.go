@@ -67,8 +67,9 @@ func parseInventoryQuery(raw string) (*inventoryQuery, error) {
 	q.mount, q.key = cutMount(p.text("mount"), p.text("key"))
 	q.sort, q.descending = strings.CutPrefix(cmp.Or(hyphenated(p.text("sort")), "name"), "-")
 
-	p.require(q.only == "" || keyGroups()[q.only] != nil, "only must be one of %s", namesIn(keyGroups()))
-	p.require(keyOrders()[q.sort] != nil, "sort must be one of %s", namesIn(keyOrders()))
+	p.require(q.only == "" || keyGroups()[q.only] != nil, "the 'only' parameter must be one of %s",
+		namesIn(keyGroups()))
+	p.require(keyOrders()[q.sort] != nil, "the 'sort' parameter must be one of %s", namesIn(keyOrders()))
 	p.require(!strings.ContainsAny(q.key, "*,/"), "key must be the name of one key or issuer, without a wildcard")
 	p.require(q.usage != keyusage.ByVersion || q.key != "", "usage=versions requires the key parameter")
 	if q.usage == "" {

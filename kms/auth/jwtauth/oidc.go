@@ -65,7 +65,8 @@ func (s *Service) AuthURL(ctx context.Context, c *node.Call, req wire.OIDCAuthUR
 		case uri == "":
 			a.Fail("redirect_uri", refused("missing redirect_uri"), "the request has no redirect_uri")
 		case req.ClientNonce.Reveal() == "":
-			a.Fail("client_nonce", refused("missing client_nonce: send a random value, and repeat it in the callback"), "the request has no client_nonce")
+			a.Fail("client_nonce", refused("missing client_nonce: send a random value, and send the same value in "+
+				"the callback"), "the request has no client_nonce")
 		case !a.Role.JWT.OIDC:
 			noURL = true
 			a.Fail("role_type", refused("the role is not of the type oidc"), "the role has the type jwt")

@@ -80,7 +80,7 @@ func ReadRequest(csr []byte, nodeID string) ([]byte, error) {
 	}
 	key, ok := r.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() || r.Subject.CommonName != nodeID {
-		return nil, errors.New("the certificate request must have a P-256 key and the node's id")
+		return nil, errors.New("the certificate request must have a P-256 key, and the node's ID as its common name")
 	}
 	return r.RawSubjectPublicKeyInfo, nil
 }

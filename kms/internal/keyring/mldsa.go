@@ -99,9 +99,9 @@ func importMLDSA(t keystate.KeyType, der []byte) (_ key.Key, isMLDSA bool, _ err
 	signer := newMLDSASigner(x.Parameters, (*[mldsakey.SeedSize]byte)(x.Seed))
 	switch {
 	case x.Expanded != nil && !signer.expandsTo(x.Expanded):
-		return nil, true, importError("the seed and the expanded ML-DSA key do not belong together")
+		return nil, true, importError("the expanded ML-DSA key doesn't match its seed")
 	case x.Public != nil && !bytes.Equal(x.Public, signer.publicKey()):
-		return nil, true, importError("the seed and the public ML-DSA key do not belong together")
+		return nil, true, importError("the public ML-DSA key doesn't match the seed")
 	}
 	p, err := tinkMLDSAParameters(t)
 	if err != nil {

@@ -69,7 +69,7 @@ func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 
 // errMembershipAhead means that a peer reported a membership that is not in this node's log. Either
 // this node is behind or the report is forged.
-var errMembershipAhead = errors.New("this node hasn't received the cluster's current member list yet")
+var errMembershipAhead = errors.New("this node hasn't received the current list of cluster nodes yet")
 
 // ConfirmMembership tells a sealed state machine which membership is active at the given log index.
 // The membership is identified by its SHA-256 hash, as reported by an unsealed member.
@@ -133,7 +133,7 @@ func (m *Machine) Membership() (*raftstore.MemberList, error) {
 	body := m.membership.Body
 	m.mu.Unlock()
 	if body == nil {
-		return nil, errors.New("this node has no member list yet")
+		return nil, errors.New("this node has no list of cluster nodes yet")
 	}
 	return raftstore.ParseMemberList(body)
 }

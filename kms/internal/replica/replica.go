@@ -108,7 +108,7 @@ func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applie
 // applyMembership tells the raft store that the cluster's member list has changed.
 func (r *Replica) applyMembership(membership *raftstore.MemberList) {
 	if err := r.store.SetMemberList(membership); err != nil {
-		r.log.Error("could not save the member list; this node may not find the other nodes after a restart",
+		r.log.Error("could not save the list of cluster nodes; this node may not find the other nodes after a restart",
 			"error", err)
 	}
 	r.store.Leases().MembersChanged()

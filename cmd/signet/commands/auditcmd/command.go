@@ -85,7 +85,8 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 		r.lastProgress = time.Now()
 		if err = flags.hashValue(cmd.Context(), r); err == nil {
 			if r.cannotReadSignature() {
-				r.Note("warning: " + r.signatures.unreadable + "; it matches only records of the whole file")
+				r.Note("warning: " + r.signatures.unreadable + "; searching for the whole file instead of the " +
+					"signature inside it")
 			}
 			err = do(cmd.Context(), r)
 		}

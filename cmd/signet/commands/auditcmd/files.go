@@ -78,7 +78,7 @@ func (f proofFile) read(c *cli.Env, name string) ([]byte, error) {
 	for other, is := range map[proofFile]bool{trustFile(): noTrust == nil, checkpointFile(): noCheckpoints == nil, receiptFile(): isReceipt} {
 		if is && other != f {
 			return nil, cli.UsageError(fmt.Sprintf("%s is %s, not %s", cli.InputName(name), other.name, f.name),
-				fmt.Sprintf("it belongs %s; %s comes from: %s", other.place, f.name, f.command))
+				fmt.Sprintf("pass this file %s; %s comes from: %s", other.place, f.name, f.command))
 		}
 	}
 	return f.unwrap(text), nil
@@ -112,9 +112,11 @@ func withProofHint(err error) error {
 		}
 		return cli.WithHints(err, fmt.Sprintf("the token needs %s on %q", need, e.Path))
 	case wire.UnsupportedPath, wire.MethodNotAllowed:
-		return cli.WithHints(err, "this node's release keeps no hash tree over its audit log: upgrade all nodes", meanwhile)
+		return cli.WithHints(err, "this node's release is too old to support audit log verification; "+
+			"upgrade all nodes", meanwhile)
 	case wire.ClusterLevel:
-		return cli.WithHints(err, "the hash trees begin once every node is upgraded; see the nodes with: signet operator raft list", meanwhile)
+		return cli.WithHints(err, "audit log verification is available once every node is upgraded; "+
+			"see the nodes with: signet operator raft list", meanwhile)
 	}
 	return err
 }

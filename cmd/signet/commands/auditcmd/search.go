@@ -46,7 +46,7 @@ and exits with 5. Requires read and sudo on sys/audit/search.`,
 			return err
 		case s.found == 0 && r.cannotReadSignature():
 			s.Incomplete = true
-			s.Caveats = append(s.Caveats, "no record has the whole file, but "+searchByKeyAdvice)
+			s.Caveats = append(s.Caveats, "no audit record matches the whole file, but "+searchByKeyAdvice)
 		case s.found == 0:
 			r.noteNoMatch()
 			if r.signatures != nil && !r.signatures.found() {

@@ -96,7 +96,8 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 	case target.Outbound.Value:
 		f.env.Note("warning: --kid replaces the file's own kid, " + cli.Printable(kid) + ", which is probably the one that the partner knows")
 	default:
-		f.env.Note("warning: --kid replaces the JWK's own kid, " + cli.Printable(kid) + ": tokens that name that one will not verify")
+		f.env.Note("warning: --kid replaces the JWK's own kid, " + cli.Printable(kid) + ", so tokens with the " +
+			"original kid will not verify")
 	}
 	if file.Certificate != "" {
 		out.Certificate = wire.StringOf(file.Certificate)
@@ -117,6 +118,7 @@ func (f *importFlags) complete(issuer *wire.IssuerRequest, file keyfile.Details)
 	case !issuer.Issuer.Set:
 		issuer.Issuer = wire.StringOf(file.Issuer)
 	case issuer.Issuer.Value != file.Issuer:
-		f.env.Note("warning: the key belongs to " + cli.Printable(file.Issuer) + ", which is not the issuer's iss; give its version that with: signet issuer set-version NAME --version N --iss")
+		f.env.Note("warning: the key belongs to " + cli.Printable(file.Issuer) + ", which is not the issuer's iss; " +
+			"set this version's iss with: signet issuer set-version NAME --version N --iss")
 	}
 }

@@ -101,7 +101,7 @@ func (f *forcedFlag) Set(text string) error {
 		f.values = map[string]jsontext.Value{}
 	}
 	if _, twice := f.values[name]; twice {
-		return errors.New("the " + f.noun + " is forced twice")
+		return errors.New("the " + f.noun + " is given twice")
 	}
 	f.values[name] = jsontext.Value(value)
 	return nil

@@ -30,7 +30,7 @@ shamir. All nodes of a cluster need the same seals.`,
 	to := cmd.Flags().String("to", "", "use only seals of this `type`: transit, exec, or shamir to turn off auto-unseal")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if *to != "" && *to != "transit" && *to != "exec" && *to != "shamir" {
-			return cli.Usage(cmd, "--to is transit, exec or shamir")
+			return cli.Usage(cmd, "--to must be transit, exec, or shamir")
 		}
 		cl, err := connectForWrapping(c)
 		if err != nil {

@@ -92,7 +92,8 @@ func (c *Config) withoutEffect() error {
 	}
 	l := c.Listener
 	found = append(found, l.clientWarnings())
-	add(l.TLSDisable && l.TLSCertFile+l.TLSKeyFile != "", "tls_disable", "the listener serves plaintext, so tls_cert_file and tls_key_file have no effect")
+	add(l.TLSDisable && l.TLSCertFile+l.TLSKeyFile != "", "tls_disable", "TLS is disabled on the listener, "+
+		"so tls_cert_file and tls_key_file have no effect")
 	if u, err := url.Parse(c.APIAddr); err == nil && u.Host != "" {
 		add(net.ParseIP(u.Hostname()).IsUnspecified(), "api_addr", "clients can't connect to a wildcard address; use the address at which clients and other nodes reach this node")
 		add(net.JoinHostPort(u.Hostname(), portOf(u)) == l.Address && (u.Scheme == "http") != l.TLSDisable,

@@ -138,7 +138,7 @@ func (l *Log) details(say formatter, add func(label, format string, args ...any)
 		}
 	}
 	for _, fault := range l.Faults {
-		add("fault", "%s", fault)
+		add("fault", "%s", phrase(fault))
 	}
 	for _, f := range l.Findings {
 		state := "not acknowledged"

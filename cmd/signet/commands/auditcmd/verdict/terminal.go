@@ -48,6 +48,14 @@ var terminalText = map[string]string{
 	"%s: before this tree, and in no other": "%s: older than this hash tree, and not part of an earlier one",
 	"%s: after the checkpoint":              "%s: written after the latest checkpoint",
 
+	// Faults.
+	"its statement and its checkpoint are of two different histories": "" +
+		"the tree's statement and checkpoint files have different hashes for the same records",
+	"the signed checkpoint is not the one that the node compared with": "" +
+		"the node checked its log against a checkpoint that differs from the signed one",
+	"this tree has ended, and the one that follows it is not in the directory; copy all of tree/": "" +
+		"the log continues in a later hash tree, which is missing from the directory; copy all of tree/",
+
 	// Comparisons with a saved checkpoint.
 	"the saved checkpoint reaches seq %d, and this log only seq %d: it was rolled back, or is an older copy": "" +
 		"the saved checkpoint ends at record %d, but this log ends at %d, so it was rolled back or is an older copy",

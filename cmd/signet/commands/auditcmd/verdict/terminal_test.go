@@ -25,7 +25,7 @@ func TestOnlyTerminalsGetTheNewWording(t *testing.T) {
 
 func TestTerminalTextsMatchTheirOriginals(t *testing.T) {
 	var source []byte
-	for _, name := range []string{"print.go", "since.go", "../verify.go"} {
+	for _, name := range []string{"print.go", "since.go", "../verify.go", "../../offline/audit_trees_unix.go"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
