@@ -58,6 +58,12 @@ func operatorLevel(level hclog.Level, msg string, args []any) hclog.Level {
 			return hclog.Debug
 		}
 
+	// The node is stopping, and has closed its cluster port.
+	case "failed to accept connection":
+		if err, _ := logField(args, "error").(error); errors.Is(err, net.ErrClosed) {
+			return hclog.Debug
+		}
+
 	// Raft retries these requests. If a node stays unreachable, peers.noteResult logs that.
 	case "failed to heartbeat to",
 		"failed to appendEntries to",

@@ -133,7 +133,7 @@ func TestPolicyWarnsOfUnroutedPaths(t *testing.T) {
 		}
 		return apitest.Strings(apitest.WantStatus(t, r, 200), "warnings")
 	}
-	want := `[nothing is mounted at "kv/data/x", so the rule for this path does nothing until a mount is there ` +
+	want := `[nothing is mounted at "kv/data/x", so the rule for this path does nothing until you enable a mount there ` +
 		`nothing is served at "transit/sing/web", so the rule for this path does nothing]`
 	for what, r := range map[string]apitest.Reply{
 		"write": n.Do("PUT", "sys/policies/acl/web", n.Root(), object{"policy": text}),

@@ -122,7 +122,7 @@ func checkTokenOptions(in *wire.TokenCreateRequest) error {
 	}
 	switch {
 	case in.ID.Reveal() != "":
-		return unsupported("a custom token ID")
+		return unsupported("a custom id")
 	case in.EntityAlias != "":
 		return unsupported("entity_alias")
 	case in.Type != "" && in.Type != "default" && requestedType(in.Type) == "":

@@ -56,7 +56,7 @@ func readStreamHeader(in *cli.Input) (streamHeader, error) {
 	case format == streamV1:
 		return streamHeader{format: format, ciphertext: rest}, nil
 	case format != streamV2:
-		return streamHeader{}, errors.New("this version of signet doesn't support the stream's format; try a newer version")
+		return streamHeader{}, errors.New("this version of Signet doesn't support the stream's format; try a newer version")
 	}
 	name, ciphertext, _ := strings.Cut(rest, " ")
 	if !slices.Contains([]binding{bindAAD, bindContext, bindRSA}, binding(name)) {
