@@ -64,6 +64,9 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if path == "sys/policies/access" {
 			body = object{"issuer": "listed"}
 		}
+		if path == "sys/audit/history" {
+			path += "?kind=policy&name=default"
+		}
 		if path == "sys/policies/check" {
 			body = object{"path": "transit/keys/x"} // this route also rejects unknown fields
 		}

@@ -233,7 +233,8 @@ func TestIssuerFacts(t *testing.T) {
 	p.lacks("Rotate the key of", "No issuer yet", "None yet")
 	p.Click("Keys")
 	p.Await("Needs list on transit/keys/. Why was it denied?")
-	p.lacks("No keys")
+	p.Await("You can't list all keys")
+	p.lacks("No keys yet")
 }
 
 // Keys on a nested mount: pages, search, usage, rotating, suspending, and deleted and restored keys.

@@ -47,7 +47,7 @@ func TestServerShowsATokensHistory(t *testing.T) {
 	p.Click("Look up its history")
 	p.Await("Issued here. It is revoked.", "Revoked for root")
 	p.Click(p.Eval(`document.querySelector(".events a").textContent`))
-	p.auditShows("root issued a JWT by acme/access: Success", "Download receipt")
+	p.auditShows("Issued a JWT by acme/access", "Caller root", "Download receipt")
 
 	other := serverToken(n, "acme/access", "user:2")
 	p.visit("#/tokens")

@@ -168,7 +168,7 @@ func TestOpaqueToken(t *testing.T) {
 	p.visit("#/audit")
 	p.Fill("Add a filter", token)
 	p.Press("Enter")
-	p.Await("An opaque token hides its jti, and it was not sent")
+	p.Await("jti of an opaque token, and it was not sent")
 	if kept := p.Eval(`JSON.stringify([sessionStorage, localStorage, location.href])`) + strings.Join(p.Requests(), " "); strings.Contains(kept, token[4:40]) {
 		t.Errorf("the token is in the browser's storage or in a URL: %s", kept)
 	}

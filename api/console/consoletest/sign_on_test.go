@@ -240,6 +240,7 @@ func TestSingleSignOn(t *testing.T) {
 		operator.visit("#/audit?operation=sys/console/session/close")
 		operator.Await("corp-sso-ana@example.com (people)")
 		operator.Eval(`document.querySelector(".audit-records [data-row]").click()`)
+		operator.Click("Fields")
 		operator.Await("fields.metadata.email ana@example.com")
 		operator.visit("#/access?request_id=" + request)
 		operator.Await("The login was denied", "Cause bound_claims.groups Detail")

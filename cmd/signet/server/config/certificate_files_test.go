@@ -37,7 +37,7 @@ func TestDamagedCertificatesAreReported(t *testing.T) {
 		noErrors(t, os.WriteFile(pair.CertFile, []byte(block+row.second), 0o600))
 
 		warnings, _ := check(t, t.TempDir(), pair.Listener())
-		if strings.Contains(warnings, "only 1 of 2") != row.damaged {
+		if strings.Contains(warnings, "PEM block 2 is damaged") != row.damaged {
 			t.Errorf("%s: --check warns: %q", name, warnings)
 		}
 
