@@ -115,7 +115,7 @@ var terminalText = map[place]map[string]string{
 		"it is bound to a key, and counts only with a DPoP proof; to check all else, add --allow-bound": "" +
 			"it is bound to a key, so it needs a DPoP proof; to verify it without one, add --allow-bound",
 		"this program does not know that reason; a newer one may": "" +
-			"this version of signet doesn't recognize the reason; upgrade it for an explanation",
+			"this version of Signet doesn't recognize the reason; upgrade it for an explanation",
 	},
 }
 
