@@ -55,7 +55,9 @@ func TestSharedKeyWarnings(t *testing.T) {
 	// The warning names only what the caller may read.
 	importer := n.Allow("importer", "transit/keys/team*", "read", "update")
 	limited := n.Post("transit/keys/team/import", importer, object{"type": "ed25519", "ciphertext": wrap(second)})
-	apitest.WantWarning(t, limited, "key team, 1 that you don't have permission to read) and an issuer (1 that you don't have permission to read)")
+	apitest.WantWarning(t, limited,
+		"key team, 1 that you don't have permission to read) "+
+			"and an issuer (1 that you don't have permission to read)")
 
 	n.Must("transit/keys/web/config", object{"deletion_allowed": true})
 	for _, path := range []string{"transit/keys/web", "jwt/issuers/acme"} {

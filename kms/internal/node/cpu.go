@@ -84,7 +84,8 @@ func (n *Node) AcquireKeygen(ctx context.Context, c *Call) (release func(), err 
 	job := &fairshare.Job{Limiter: n.Keygen, Caller: c.cpuCaller(), Canceled: ctx.Done()}
 	release, err = job.Acquire()
 	if err != nil {
-		return nil, errs.Errorf(errs.Busy, "too many keys are being generated, so this request had no effect; try again")
+		return nil, errs.Errorf(errs.Busy,
+			"too many keys are being generated, so this request had no effect; try again")
 	}
 	return release, nil
 }
