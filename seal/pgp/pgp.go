@@ -114,7 +114,7 @@ func decode(data []byte, allowPrivate bool) ([]byte, error) {
 	case text == "":
 		return nil, errors.New("it is empty: 'gpg --export NAME' writes nothing if it finds no such key")
 	case strings.HasPrefix(text, "keybase:"):
-		return nil, errors.New("Keybase names aren't supported: provide the public key itself")
+		return nil, errors.New("provide the public key itself, because Keybase names aren't supported")
 	case strings.Contains(text, "PRIVATE KEY") && !allowPrivate:
 		return nil, errPrivate
 	case strings.Contains(text, "-----BEGIN PGP MESSAGE") && blocks == 1, IsMessage(text):

@@ -51,7 +51,7 @@ func parseNames(subject string, names []string) (*x509.CertificateRequest, error
 		case dnsName.MatchString(name):
 			req.DNSNames = append(req.DNSNames, name)
 		default:
-			return nil, fmt.Errorf("--san %+q is not an ASCII DNS name, IP address, email address, or URI; omit any prefix such as DNS:", name)
+			return nil, fmt.Errorf("--san %+q is not an ASCII DNS name, IP address, email address, or URI; omit any prefix such as \"DNS:\"", name)
 		}
 	}
 	return &req, nil
