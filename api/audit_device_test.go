@@ -14,7 +14,7 @@ func TestAStoppingNodeEnablesNoAuditDevice(t *testing.T) {
 	s, file := newServer(t), filepath.Join(t.TempDir(), "copy.log")
 	s.KMS.Mounts.Close()
 	w := do(s, "POST", "/v1/sys/audit/copy", rootToken, fmt.Sprintf(`{"type":"file","options":{"file_path":%q}}`, file))
-	if w.Code != http.StatusServiceUnavailable || !says(t, w.Body.String(), "sealed @the-node-is-stopping") {
+	if w.Code != http.StatusServiceUnavailable || !says(t, w.Body.String(), "sealed | the node is stopping") {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	if _, err := os.Stat(file); !os.IsNotExist(err) {

@@ -93,9 +93,9 @@ func TestBatchTokenAsInVault(t *testing.T) {
 		{rootToken, "create", batchFields(fields{"num_uses": 1}), `batch tokens cannot have "num_uses" set`},
 		{rootToken, "create", batchFields(fields{"period": "1h"}), `batch tokens cannot have "period" set`},
 		{rootToken, "create", batchFields(fields{"explicit_max_ttl": "1h"}), `batch tokens cannot have "explicit_max_ttl" set`},
-		{rootToken, "create", batchFields(fields{"meta": fields{"a": strings.Repeat("x ", 1500)}}), "bad_request @the-limit-is-4096"},
+		{rootToken, "create", batchFields(fields{"meta": fields{"a": strings.Repeat("x ", 1500)}}), "bad_request | the limit is 4096"},
 		{rootToken, "create", fields{"type": "default-batch"}, "invalid 'token_type' value"},
-		{rootToken, "create/none", batchFields(nil), "bad_request @unknown-role"},
+		{rootToken, "create/none", batchFields(nil), "bad_request | unknown role"},
 		{parent, "create", batchFields(fields{"policies": "web"}), "child policies must be subset of parent"},
 		{parent, "create", batchFields(fields{"no_parent": true}), "root or sudo privileges required"},
 		{p.create(rootToken, fields{"policies": "p", "num_uses": 5}), "create", batchFields(nil), "restricted use token"},
@@ -153,16 +153,16 @@ func TestBatchTokenRoles(t *testing.T) {
 		p.self(token).has("data.creation_ttl", "600", "data.role", limit, "data.bound_cidrs", "[127.0.0.1]")
 		wantReply(t, from(p.Server, elsewhere, "GET", "/v1/auth/token/lookup-self", "", wire.HeaderToken, token), 403, "invalid_token")
 	}
-	p.must("auth/token/roles/counted", fields{"token_type": "default-batch", "token_num_uses": 2}).says("warnings", "@cannot-count-uses")
-	p.root("POST", batchCreate+"/counted", fields{"policies": "p"}).refused(400, wire.BadRequest, "@sets-token-num-uses")
+	p.must("auth/token/roles/counted", fields{"token_type": "default-batch", "token_num_uses": 2}).says("warnings", "don't support token_num_uses")
+	p.root("POST", batchCreate+"/counted", fields{"policies": "p"}).refused(400, wire.BadRequest, "sets token_num_uses")
 }
 
 func TestBatchTokenLogin(t *testing.T) {
 	t.Parallel()
 	p := newBatchTester(t)
 	const at = "auth/approle/role/app"
-	p.root("POST", at, fields{"token_type": "batch", "token_period": 60}).refused(400, wire.BadRequest, "token_type @periodic-tokens")
-	p.root("POST", at, fields{"token_type": "default-batch", "token_num_uses": 1}).refused(400, wire.BadRequest, "token_type @limited-use-count")
+	p.root("POST", at, fields{"token_type": "batch", "token_period": 60}).refused(400, wire.BadRequest, "token_type | periodic tokens")
+	p.root("POST", at, fields{"token_type": "default-batch", "token_num_uses": 1}).refused(400, wire.BadRequest, "token_type | limited use count")
 	p.must(at, fields{"token_type": "default-batch"}).says("warnings", "adjusting to batch")
 	p.must("identity/applications/app", fields{"policies": "p"})
 	id, secret := p.role("app", fields{"application": "app", "token_ttl": 600})
@@ -180,7 +180,7 @@ func TestBatchTokenLogin(t *testing.T) {
 	tenant := p.logIn(id, once).ok().notes("uses_left", "0").text("auth.client_token")
 	p.logIn(id, once).refused(400, wire.InvalidCredentials, "")
 	long := p.must(at+"/secret-id", fields{"num_uses": 1, "metadata": fmt.Sprintf(`{"a":%q,"b":%[1]q,"c":%[1]q,"d":%[1]q,"e":%[1]q,"f":%[1]q}`, strings.Repeat("x ", 250))}).text("data.secret_id")
-	p.logIn(id, long).refused(400, wire.BadRequest, "@the-limit-is-4096").wroteNothing()
+	p.logIn(id, long).refused(400, wire.BadRequest, "the limit is 4096").wroteNothing()
 
 	// Only a login's metadata reaches a forced claim, and its holder cannot choose other metadata.
 	p.must("jwt/issuers/acme/profiles/tenant", fields{"audience": []string{"api://a"}, "claims": fields{"forced": fields{"tenant": "{{token.metadata.tenant}}"}}})
@@ -284,7 +284,7 @@ func TestRekeyAndRestoreEndBatchTokens(t *testing.T) {
 	const snapshot = "/v1/sys/storage/raft/snapshot"
 	backup := do(s, "GET", snapshot, root, "").Body.String()
 	token = p.create(root, batchFields(nil))
-	wantReply(t, do(s, "POST", snapshot, token, backup), 400, "bad_request @use-a-service-token")
+	wantReply(t, do(s, "POST", snapshot, token, backup), 400, "bad_request | use a service token")
 	p.send("POST", snapshot, backup, wire.HeaderToken, root).ok()
 	p.self(token).refused(403, wire.InvalidToken, "")
 	p.self(p.create(root, batchFields(nil))).ok()

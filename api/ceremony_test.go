@@ -50,7 +50,7 @@ func TestOnlyTheNodeItselfNeedsNoToken(t *testing.T) {
 	for _, header := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Via", "Origin", "Sec-Fetch-Site"} {
 		t.Run(header, func(t *testing.T) {
 			for _, remote := range []string{loopback, "192.0.2.8:1", elsewhere} {
-				wantReply(t, from(s, remote, "PUT", rootAttempt, "", header, "127.0.0.1"), 403, "invalid_token @needs-valid-token-with-sudo")
+				wantReply(t, from(s, remote, "PUT", rootAttempt, "", header, "127.0.0.1"), 403, "invalid_token | needs a valid token with sudo")
 				wantReply(t, from(s, remote, "PUT", rootAttempt, "", header, ""), 403, "invalid_token")
 				wantReply(t, from(s, remote, "GET", rootAttempt, "", header, "127.0.0.1", wire.HeaderToken, rootToken), 200, `"started":false`)
 			}
@@ -92,7 +92,7 @@ func TestATokenWithoutSudoIsIgnoredAtTheNode(t *testing.T) {
 		wantReply(t, do(s, "PUT", rootAttempt, tok, ""), 200, `"started_by":"a caller without a token`)
 		wantReply(t, do(s, "DELETE", rootAttempt, tok, ""), 204, "")
 		wantReply(t, do(s, "PUT", rootAttempt, rootToken, ""), 200, `"started_by":"the token`)
-		wantReply(t, do(s, "DELETE", rootAttempt, tok, ""), 403, "permission_denied @one-of-the-current-shares")
+		wantReply(t, do(s, "DELETE", rootAttempt, tok, ""), 403, "permission_denied | one of the current shares")
 		wantReply(t, do(s, "DELETE", rootAttempt, rootToken, ""), 204, "")
 		wantReply(t, do(s, "GET", "/v1/sys/rotate/root/result", tok, ""), 403, "")
 	}

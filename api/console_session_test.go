@@ -97,8 +97,8 @@ func TestSessionNeedsBothHalvesAndItsOrigin(t *testing.T) {
 	b.want(t, 403, "GET", "auth/token/lookup-self")
 	other.want(t, 200, "GET", "auth/token/lookup-self")
 	runSteps(t, s, token,
-		mountStep{"DELETE", "sys/console/session", "", 400, "bad_request @not-a-console-session"},
-		mountStep{"POST", "sys/console/session/renew", "", 400, "bad_request @not-a-console-session"},
+		mountStep{"DELETE", "sys/console/session", "", 400, "bad_request | not a console session"},
+		mountStep{"POST", "sys/console/session/renew", "", 400, "bad_request | not a console session"},
 		mountStep{"POST", "auth/token/revoke-self", "", 204, ""})
 	other.want(t, 403, "GET", "auth/token/lookup-self")
 }
@@ -109,15 +109,15 @@ func TestSessionsThatAreRefused(t *testing.T) {
 	ask(t, s, "POST", "sys/policies/acl/machines", `{"policy":"path \"sys/console/*\" { capabilities = [\"deny\"] }"}`, 204)
 	for body, refusal := range map[string]mountStep{
 		`{"policies":["default"],"num_uses":5}`:   {status: 400, want: "num_uses"},
-		`{"policies":["default"],"type":"batch"}`: {status: 400, want: "bad_request @batch-token"},
+		`{"policies":["default"],"type":"batch"}`: {status: 400, want: "bad_request | batch token"},
 		`{"policies":["machines"]}`:               {status: 403, want: "permission denied"},
 	} {
 		runSteps(t, s, createdToken(t, s, body), mountStep{"POST", "sys/console/session", "", refusal.status, refusal.want})
 	}
 	runSteps(t, s, "", mountStep{"POST", "sys/console/session", "", 403, ""})
 	runSteps(t, s, rootToken,
-		mountStep{"POST", "sys/console/session?own_token=true", "", 400, "bad_request @needs-token-from-login"},
-		mountStep{"POST", "sys/console/session?own_token=perhaps", "", 400, "bad_request own_token @must-be-true-or-false"})
+		mountStep{"POST", "sys/console/session?own_token=true", "", 400, "bad_request | needs a token from a login by"},
+		mountStep{"POST", "sys/console/session?own_token=perhaps", "", 400, "bad_request own_token | must be true or false"})
 
 	token := createdToken(t, s, `{"policies":["nothing"],"no_default_policy":true,"ttl":"1h"}`)
 	var last *testSession
@@ -127,7 +127,7 @@ func TestSessionsThatAreRefused(t *testing.T) {
 	if left := time.Until(last.endsAt); left > time.Hour {
 		t.Errorf("the session claims to outlive its token: %s", left)
 	}
-	runSteps(t, s, token, mountStep{"POST", "sys/console/session", "", 400, "bad_request @already-has-32"})
+	runSteps(t, s, token, mountStep{"POST", "sys/console/session", "", 400, "bad_request | already has 32"})
 	last.want(t, 200, "POST", "sys/console/session/renew")
 	last.want(t, 204, "DELETE", "sys/console/session")
 	openTestSession(t, s, token)

@@ -50,10 +50,10 @@ func TestBoundCodesAndRefreshTokens(t *testing.T) {
 	if p.send("GET", "/issuers/acme/.well-known/openid-configuration", "").text("dpop_signing_alg_values_supported") == "" {
 		t.Error("discovery does not name DPoP")
 	}
-	p.root("POST", consentAt, loginOf("ann")).refused(400, wire.BadRequest, "dpop_jkt @dpop-jkt-is-missing")
-	p.root("POST", consentAt, codeLoginOf("ann").with(fields{"dpop_jkt": "abc"})).refused(400, wire.BadRequest, "dpop_jkt @43-characters")
+	p.root("POST", consentAt, loginOf("ann")).refused(400, wire.BadRequest, "dpop_jkt | 'dpop_jkt' is required")
+	p.root("POST", consentAt, codeLoginOf("ann").with(fields{"dpop_jkt": "abc"})).refused(400, wire.BadRequest, "dpop_jkt | 43 characters")
 	p.must(consentAt, loginOf("ann").with(fields{"dpop_jkt": key.Thumbprint()})).has("data.token_type", "DPoP").payloadAt("data.token").has("cnf.jkt", key.Thumbprint())
-	p.root("POST", consentAt, loginOf("ann").with(fields{"dpop_jkt": key.Thumbprint(), "claims": fields{"cnf": 1}})).refused(400, wire.ClaimNotAllowed, "@is-set-by-the-server")
+	p.root("POST", consentAt, loginOf("ann").with(fields{"dpop_jkt": key.Thumbprint(), "claims": fields{"cnf": 1}})).refused(400, wire.ClaimNotAllowed, "is set by the server")
 
 	// Without its key, a code or a refresh token is not used up, and a used one ends nothing.
 	withoutKey := func(form fields) {
@@ -100,8 +100,8 @@ func TestClientWithAWrongClockGetsANonce(t *testing.T) {
 func TestClientIsSwitchedToAndFromDPoP(t *testing.T) {
 	t.Parallel()
 	p, key, thief := newProvider(t), newClientKey(t), newClientKey(t)
-	unbound := p.must(consentAt, loginOf("ann").with(fields{"dpop_jkt": key.Thumbprint()})).warnedOf("@dpop-jkt-has-no-effect").text("data.refresh_token")
-	unbound = p.form("token", refreshOf(unbound), key.proof()...).ok().warnedOf("@dpop-has-no-effect").has("token_type", "Bearer").text("refresh_token")
+	unbound := p.must(consentAt, loginOf("ann").with(fields{"dpop_jkt": key.Thumbprint()})).warnedOf("'dpop_jkt' has no effect").text("data.refresh_token")
+	unbound = p.form("token", refreshOf(unbound), key.proof()...).ok().warnedOf("DPoP header has no effect").has("token_type", "Bearer").text("refresh_token")
 
 	p.must(clientsAt+"shop", publicClient().with(boundTokens()))
 	p.refresh(unbound).fails(400, "invalid_dpop_proof")
@@ -124,7 +124,7 @@ func TestBoundTokensOfAClientWithASecret(t *testing.T) {
 	t.Parallel()
 	p, key, next := newProvider(t), newClientKey(t), newClientKey(t)
 	secret, own := basicAuth("web", p.secret), fields{"grant_type": "client_credentials"}
-	p.form("token", own, append(key.proof(), secret...)...).ok().warnedOf("@dpop-has-no-effect").has("token_type", "Bearer")
+	p.form("token", own, append(key.proof(), secret...)...).ok().warnedOf("DPoP header has no effect").has("token_type", "Bearer")
 	p.must(clientsAt+"web", secretClient().with(boundTokens()))
 	p.own(nil).fails(400, "invalid_dpop_proof")
 	headers := append(key.proof(), secret...)
@@ -150,8 +150,8 @@ func TestUserInfoOfABoundToken(t *testing.T) {
 	right := dpop.Claims{Method: "GET", URL: acmeEndpoints + "userinfo", AccessToken: access}
 	proof := key.header(right)
 	ask(access, proof).ok().has("sub", "ann")
-	ask(access, proof).challengedWith(401, "@used-before")
-	ask(unbound, key.header(dpop.Claims{Method: "GET", URL: right.URL, AccessToken: unbound})).challengedWith(401, "@bound-to-no-key")
+	ask(access, proof).challengedWith(401, "used before")
+	ask(unbound, key.header(dpop.Claims{Method: "GET", URL: right.URL, AccessToken: unbound})).challengedWith(401, "isn't bound to a DPoP key")
 
 	late := right
 	late.IssuedAt = time.Now().Add(-time.Hour)
@@ -159,9 +159,9 @@ func TestUserInfoOfABoundToken(t *testing.T) {
 	ask(access, key.header(late)).ok()
 
 	for range 2 { // without the key, a revoked token looks like an active one
-		p.userInfo(access).challengedWith(401, "@send-with-scheme-dpop")
+		p.userInfo(access).challengedWith(401, "with the DPoP scheme")
 		ask(access, nil).challengedWith(401, "invalid_dpop_proof")
-		ask(access, thief.header(right)).challengedWith(401, "@another-key")
+		ask(access, thief.header(right)).challengedWith(401, "isn't signed by the key")
 		ask(access, key.header(dpop.Claims{Method: "GET", URL: right.URL})).challengedWith(401, "ath")
 		ask(access, key.header(dpop.Claims{Method: "POST", URL: right.URL, AccessToken: access})).challengedWith(401, "htm")
 		p.must("jwt/revoke/acme", fields{"token": access})

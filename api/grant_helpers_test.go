@@ -265,7 +265,7 @@ func (a answer) refused(status int, code wire.Code, text string) answer {
 
 // saysInErrors is like [says], but only for the messages of an error.
 func (a answer) saysInErrors(want string) bool {
-	if keyedMessage.MatchString(want) {
+	if labeledMessage.MatchString(want) {
 		return a.text("errors") != "" && says(a.t, a.Body.String(), want)
 	}
 	return strings.Contains(a.text("errors"), want)

@@ -12,7 +12,7 @@ func loginWith(claims fields) fields { return loginOf("ann").with(fields{"claims
 func TestEndOneLogin(t *testing.T) {
 	t.Parallel()
 	p := newProvider(t)
-	const at, nothing = "jwt/revoke/acme", "@nothing-was-revoked"
+	const at, nothing = "jwt/revoke/acme", "nothing was revoked"
 	_, laptop := p.login(loginWith(fields{"sid": "laptop"}))
 	access, phone := p.login(loginWith(fields{"sid": "phone"}))
 	p.login(loginWith(fields{"sid": "phone"}).with(fields{"client_id": "web"}))
@@ -21,21 +21,21 @@ func TestEndOneLogin(t *testing.T) {
 	p.grants("ann").has("data.grants.0.logins.0.sid", "laptop", "data.grants.0.logins.1.sid", "phone", "data.grants.0.logins.2.family", family, "data.grants.1.logins.0.sid", "phone")
 
 	for text, body := range map[string]string{
-		"@either-sid-or-family": `{"sub":"ann","sid":""}`, "@or-omit-both": `{"sub":"ann","client_id":"shop","family":null}`, "@give-a-value": `{"sub":"ann","sid":"a","family":"` + family + `"}`,
-		"@go-with-sub": `{"sid":"phone","client_id":"shop"}`, "@nothing-else": `{"sub":"ann","sid":"phone","issued_before":5}`,
-		"@16-hexadecimal": `{"sub":"ann","family":"abcd"}`, "@at-most-255": `{"sub":"ann","sid":"` + strings.Repeat("s", 256) + `"}`,
+		"exactly one of 'sid' and 'family'": `{"sub":"ann","sid":""}`, "or omit both": `{"sub":"ann","client_id":"shop","family":null}`, "set exactly one": `{"sub":"ann","sid":"a","family":"` + family + `"}`,
+		"require 'sub'": `{"sid":"phone","client_id":"shop"}`, "any other field": `{"sub":"ann","sid":"phone","issued_before":5}`,
+		"16 hexadecimal": `{"sub":"ann","family":"abcd"}`, "at most 255": `{"sub":"ann","sid":"` + strings.Repeat("s", 256) + `"}`,
 	} {
 		p.send("POST", "/v1/"+at, body, wire.HeaderToken, rootToken).refused(400, wire.BadRequest, text).wroteNothing()
 	}
 	p.must(at, fields{"batch_input": []fields{{"sub": "ann", "sid": ""}}}).has("data.batch_results.0.code", "bad_request").wroteNothing()
 	p.must(at, fields{"sub": "bob", "family": family}).warnedOf(nothing).has("data.expired", "true").wroteNothing()
-	p.must(at, fields{"sub": "ann", "sid": "tablet"}).warnedOf("@some-logins-have-no-sid").wroteNothing()
+	p.must(at, fields{"sub": "ann", "sid": "tablet"}).warnedOf("some logins have no sid").wroteNothing()
 
 	end := func() answer {
 		return p.root("POST", at, fields{"sub": "ann", "sid": "phone"}, wire.HeaderIdempotencyKey, "0123456789abcdef").ok()
 	}
 	end().warnedOf("").has("data.expired", "")
-	end().warnedOf("@repeats-an-earlier-request")
+	end().warnedOf("is a retry")
 	p.verify(access).has("data.reason", "revoked")
 	p.refresh(phone).fails(400, "invalid_grant")
 	p.grants("ann").has("data.grants.0.refresh_tokens", "2", "data.grants.1.logins", "[]")
@@ -46,7 +46,7 @@ func TestEndOneLogin(t *testing.T) {
 	p.refresh(laptop).ok()
 
 	for _, sid := range []any{7, strings.Repeat("s", 256)} {
-		p.must(consentAt, loginWith(fields{"sid": sid})).warnedOf("@only-by-its-family")
+		p.must(consentAt, loginWith(fields{"sid": sid})).warnedOf("only by its 'family'")
 	}
 }
 
@@ -64,7 +64,7 @@ func TestClaimsThatStayWithALogin(t *testing.T) {
 	p.must(accessProfileAt, perLogin)
 	refreshed(&early).has("org", "early") // still a right of the grant
 
-	north := p.must(consentAt, loginWith(fields{"org": "north", "role": "clerk"})).warnedOf("@these-claims-org").text("data.refresh_token")
+	north := p.must(consentAt, loginWith(fields{"org": "north", "role": "clerk"})).warnedOf("to this client: org").text("data.refresh_token")
 	p.must(consentAt, loginWith(fields{"org": "south", "role": "clerk"})).warnedOf("")
 	p.must("jwt/grant/acme", fields{"client_id": "shop", "sub": "ann", "scope": "orders:read", "claims": fields{"role": "boss"}})
 	refreshed(&north).has("org", "north", "role", "boss")

@@ -120,7 +120,7 @@ func TestAttack_id_token_as_access_token(t *testing.T) {
 	p.refresh(id).fails(400, "invalid_grant")
 
 	// A revocation would have no effect, so it must not seem to succeed.
-	p.root("POST", "jwt/revoke/acme", fields{"token": id}).refused(400, wire.BadRequest, "@this-is-an-id-token").wroteNothing()
+	p.root("POST", "jwt/revoke/acme", fields{"token": id}).refused(400, wire.BadRequest, "this is an ID token").wroteNothing()
 	p.form("revoke", fields{"client_id": "shop", "token": id}).fails(400, "unsupported_token_type").wroteNothing()
 }
 
@@ -137,9 +137,9 @@ func TestOnlyAListingProfileNamesAnOpenIDClient(t *testing.T) {
 
 	p.must(accessProfileAt, openIDProfile()).warnedOf(lost)
 	p.must(clientsAt+"shop", both).warnedOf(lost + " shop")
-	p.root("POST", "jwt/sign/acme/any", shop).refused(400, wire.ClaimNotAllowed, "@is-an-openid-client")
+	p.root("POST", "jwt/sign/acme/any", shop).refused(400, wire.ClaimNotAllowed, "is an OpenID client")
 	p.must("jwt/sign/acme/listed", shop)
-	p.refresh(earlier).ok().warnedOf("@lacks-claims-or-audiences").payloadAt("access_token").has("aud", "api://x")
+	p.refresh(earlier).ok().warnedOf("claims or audiences were left out").payloadAt("access_token").has("aud", "api://x")
 
 	p.policy("clients", `path "jwt/issuers/acme/clients/*" { capabilities = ["update"] }`)
 	writer := p.must("auth/token/create", fields{"policies": "clients"}).text("auth.client_token")
@@ -152,23 +152,23 @@ func TestOpenIDRefusalsAndWarnings(t *testing.T) {
 	t.Parallel()
 	p := newProvider(t)
 	p.send("GET", "/issuers/acme/.well-known/openid-configuration", "").ok().has("userinfo_endpoint", "", "scopes_supported", "")
-	p.must(accessProfileAt, openIDProfile().with(fields{"max_token_bytes": 1024})).warnedOf("@take-only-rs256")
+	p.must(accessProfileAt, openIDProfile().with(fields{"max_token_bytes": 1024})).warnedOf("accept only RS256")
 	p.send("GET", "/issuers/acme/.well-known/openid-configuration", "").ok().
 		has("userinfo_endpoint", "https://signet.example/issuers/acme/userinfo", "scopes_supported", "[email groups openid profile]", "id_token_signing_alg_values_supported", "[ES256]")
 
 	code := codeLoginOf("ann").with(fields{"scope": "openid"})
-	p.root("POST", consentAt, code.with(fields{"nonce": strings.Repeat("n", 513)})).refused(400, wire.BadRequest, "nonce @at-most-512")
-	p.root("POST", consentAt, code.with(fields{"nonce": strings.Repeat("n", 512)})).refused(400, wire.ClaimNotAllowed, "@would-make-the-id-token").wroteNothing()
-	p.must(consentAt, loginOf("ann").with(fields{"nonce": "n"})).warnedOf("@nonce-has-no-effect").has("data.id_token", "")
+	p.root("POST", consentAt, code.with(fields{"nonce": strings.Repeat("n", 513)})).refused(400, wire.BadRequest, "nonce | at most 512")
+	p.root("POST", consentAt, code.with(fields{"nonce": strings.Repeat("n", 512)})).refused(400, wire.ClaimNotAllowed, "would make the ID token").wroteNothing()
+	p.must(consentAt, loginOf("ann").with(fields{"nonce": "n"})).warnedOf("'nonce' has no effect").has("data.id_token", "")
 
 	p.must("jwt/issuers/shared", fields{"issuer": "https://signet.example/issuers/shared", "alg": "HS256"})
-	p.must("jwt/issuers/shared/profiles/access", openIDProfile()).warnedOf("@signs-with-a-shared-secret")
+	p.must("jwt/issuers/shared/profiles/access", openIDProfile()).warnedOf("signs with a shared secret")
 	p.must("jwt/issuers/shared/clients/shop", publicClient())
-	p.must("jwt/grant/shared/access", openIDLoginOf("ann")).warnedOf("@gives-no-id-tokens").has("data.id_token", "")
+	p.must("jwt/grant/shared/access", openIDLoginOf("ann")).warnedOf("no ID tokens are issued").has("data.id_token", "")
 
 	recipient := fields{"kty": "EC", "crv": "P-256", "x": "f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU", "y": "x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0"}
-	p.must(accessProfileAt, openIDProfile().with(fields{"encrypt": fields{"recipient": recipient, "alg": "ECDH-ES", "enc": "A256GCM"}})).warnedOf("@outside-recipient")
-	p.must(consentAt, openIDLoginOf("ann")).warnedOf("@outside-recipient").has("data.id_token", "")
+	p.must(accessProfileAt, openIDProfile().with(fields{"encrypt": fields{"recipient": recipient, "alg": "ECDH-ES", "enc": "A256GCM"}})).warnedOf("outside recipient")
+	p.must(consentAt, openIDLoginOf("ann")).warnedOf("outside recipient").has("data.id_token", "")
 }
 
 func TestUserInfo(t *testing.T) {
@@ -188,7 +188,7 @@ func TestUserInfo(t *testing.T) {
 		t.Errorf("the preflight has %v", h)
 	}
 	p.send("POST", userInfoAt, "access_token="+access, append(form, bearer...)...).fails(400, "invalid_request").refused(400, wire.BadRequest, "twice")
-	p.send("GET", userInfoAt+"?access_token="+access, "").fails(400, "invalid_request").refused(400, wire.BadRequest, "@not-in-the-url")
+	p.send("GET", userInfoAt+"?access_token="+access, "").fails(400, "invalid_request").refused(400, wire.BadRequest, "not in the URL")
 	for _, method := range []string{"HEAD", "PUT", "DELETE"} {
 		if a := p.send(method, userInfoAt, "", bearer...); a.Code != 405 || strings.Contains(a.Body.String(), "send a form") {
 			t.Errorf("%s: %d %s", method, a.Code, a.Body)
@@ -252,7 +252,7 @@ func TestUserInfoOfHiddenTokens(t *testing.T) {
 
 func TestAnAudienceThatIsAnOpenIDClientGetsAWarning(t *testing.T) {
 	t.Parallel()
-	const warning, stockAt = "@shop-both-openid-client-and-audience", "jwt/issuers/acme/profiles/stock"
+	const warning, stockAt = "shop is both an OpenID client and an audience of the profile stock", "jwt/issuers/acme/profiles/stock"
 	p := newProvider(t)
 	if a := p.must(stockAt, fields{"audience": []string{"shop"}}); strings.Contains(a.text("warnings"), "OpenID") {
 		t.Errorf("shop gets no ID tokens yet: %s", a.Body)
@@ -265,5 +265,5 @@ func TestAnAudienceThatIsAnOpenIDClientGetsAWarning(t *testing.T) {
 
 	p.policy("clients", `path "jwt/issuers/acme/clients/*" { capabilities = ["create", "update"] }`)
 	token := p.must("auth/token/create", fields{"policies": "clients"}).text("auth.client_token")
-	p.send("POST", "/v1/"+clientsAt+"shop", string(mustMarshal(t, publicClient())), wire.HeaderToken, token).ok().warnedOf("@an-audience-of-a-profile")
+	p.send("POST", "/v1/"+clientsAt+"shop", string(mustMarshal(t, publicClient())), wire.HeaderToken, token).ok().warnedOf("an audience of a profile,")
 }

@@ -134,7 +134,7 @@ func TestCustomSecretOfAClientWarns(t *testing.T) {
 	t.Parallel()
 	p := newProvider(t)
 	custom := fields{"secret_id": "aaaaaaaaaaaaaaaa"}
-	p.must("auth/approle/role/web/custom-secret-id", custom).says("warnings", "@oauth-client")
+	p.must("auth/approle/role/web/custom-secret-id", custom).says("warnings", "OAuth client")
 	p.must("auth/approle/role/web/secret-id", nil).has("warnings", "")
 	p.must("auth/approle/role/job", fields{"application": "web"})
 	p.must("auth/approle/role/job/custom-secret-id", custom).has("warnings", "")
@@ -150,7 +150,7 @@ func TestGrantIsDecidedOnTheClientAtTheCommit(t *testing.T) {
 
 	stockOnly := publicClient().with(fields{"profiles": []string{"stock"}})
 	p.meanwhile(audit.TypeIntent, "PUT", clientsAt+"shop", stockOnly)
-	p.root("POST", consentAt, loginOf("bob")).refused(400, wire.BadRequest, "@not-among-the-profiles")
+	p.root("POST", consentAt, loginOf("bob")).refused(400, wire.BadRequest, "not among the profiles")
 	p.grants("bob").has("data.grants", "[]")
 
 	p.must(clientsAt+"shop", publicClient())

@@ -38,6 +38,6 @@ func TestRevocationWarningsRevealNothingToOtherCallers(t *testing.T) {
 	p.root("DELETE", "jwt/issuers/acme/profiles/stock", nil).ok()
 	p.policy("revoker", `path "jwt/revoke/acme" { capabilities = ["update"] }`)
 	token := p.must("auth/token/create", fields{"policies": []string{"revoker"}}).text("auth.client_token")
-	p.must("jwt/revoke/acme", fields{"sub": "ann", "client_id": "shop"}).says("warnings", "@had-no-grant").says("warnings", "@pattern-of-no-profile")
+	p.must("jwt/revoke/acme", fields{"sub": "ann", "client_id": "shop"}).says("warnings", "had no grant").says("warnings", "doesn't match the subject pattern")
 	p.send("POST", "/v1/jwt/revoke/acme", `{"sub":"ann","client_id":"shop"}`, "X-Vault-Token", token).ok().has("warnings", "")
 }

@@ -63,11 +63,11 @@ func TestGatewayChecksProofs(t *testing.T) {
 			h := newHolder(t, profile)
 			proof := h.proof()
 			jwt := h.ask("&jwt=1", proof, nil).ok().Header().Get("X-Signet-Token")
-			h.ask("", proof, nil).challengedWith(401, "@used-before").notes("reason", "bad_proof")
+			h.ask("", proof, nil).challengedWith(401, "used before").notes("reason", "bad_proof")
 			h.ask("", h.proof(), fields{"X-Forwarded-Proto": "wss", "X-Forwarded-Host": "SHOP.example:443"}).ok()
 			h.authorize(rootToken, "/orders", h.headers(h.proof(), fields{demandAudience: "api://orders", demandProof: "dpop"})...).ok()
 			if jwt != h.token { // ath is of the token as it was presented
-				h.ask("", h.key.header(dpop.Claims{Method: "GET", URL: ordersURL, AccessToken: jwt}), nil).challengedWith(401, "@its-ath")
+				h.ask("", h.key.header(dpop.Claims{Method: "GET", URL: ordersURL, AccessToken: jwt}), nil).challengedWith(401, "its ath")
 			}
 
 			late := h.claims()
@@ -111,15 +111,15 @@ func TestAttacksOnBoundTokens(t *testing.T) {
 		h := newHolder(t, ordersProfile())
 		second, _ := h.login(loginOf("ann").with(fields{"dpop_jkt": h.key.Thumbprint()}))
 		for why, proofs := range map[string][][]string{
-			"@its-htm": {h.key.header(dpop.Claims{Method: "POST", URL: ordersURL, AccessToken: h.token})},
-			"@its-htu": {
+			"its htm": {h.key.header(dpop.Claims{Method: "POST", URL: ordersURL, AccessToken: h.token})},
+			"its htu": {
 				h.key.header(dpop.Claims{Method: "GET", URL: ordersURL + "/1", AccessToken: h.token}),
 				h.key.header(dpop.Claims{Method: "GET", URL: "http://shop.example/orders", AccessToken: h.token}),
 				h.key.header(dpop.Claims{Method: "GET", URL: "https://other.example/orders", AccessToken: h.token}),
 			},
-			"@its-ath":     {h.key.header(dpop.Claims{Method: "GET", URL: ordersURL}), h.key.header(dpop.Claims{Method: "GET", URL: ordersURL, AccessToken: second})},
-			"@another-key": {newClientKey(t).header(h.claims())},
-			"@is-missing":  {nil},
+			"its ath":                 {h.key.header(dpop.Claims{Method: "GET", URL: ordersURL}), h.key.header(dpop.Claims{Method: "GET", URL: ordersURL, AccessToken: second})},
+			"isn't signed by the key": {newClientKey(t).header(h.claims())},
+			"is missing":              {nil},
 		} {
 			for _, proof := range proofs {
 				h.ask("", proof, nil).challengedWith(401, `error="invalid_dpop_proof"`).challengedWith(401, why).notes("reason", "bad_proof")
@@ -137,14 +137,14 @@ func TestAttacksOnBoundTokens(t *testing.T) {
 			{"X-Forwarded-Host": "shop.example/orders#", "X-Forwarded-Uri": "/admin"}, {"X-Forwarded-Host": "shop.example/orders?", "X-Forwarded-Uri": "/admin"},
 			{"X-Forwarded-Host": "shop.example, other.example"}, {"X-Forwarded-Host": "shop", "X-Forwarded-Uri": ".example/orders"}, {"X-Forwarded-Uri": "/orders#/../admin"},
 		} {
-			h.ask("", h.proof(), forged).challengedWith(401, "@its-htu")
+			h.ask("", h.proof(), forged).challengedWith(401, "its htu")
 		}
 		for _, name := range []string{"X-Forwarded-Method", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Uri"} {
-			h.ask("", h.proof(), fields{name: nil}).refused(400, wire.BadRequest, "@gateway-must-set-headers")
-			h.ask("", nil, fields{name: "", "Authorization": nil}).refused(400, wire.BadRequest, "@gateway-must-set-headers")
+			h.ask("", h.proof(), fields{name: nil}).refused(400, wire.BadRequest, "the gateway must set the headers")
+			h.ask("", nil, fields{name: "", "Authorization": nil}).refused(400, wire.BadRequest, "the gateway must set the headers")
 		}
-		h.ask("", h.proof(), fields{"X-Forwarded-Proto": "https, http"}).refused(400, wire.BadRequest, "@must-be-http-or-https")
-		h.authorize(rootToken, "?proof=mtls").refused(400, wire.BadRequest, "@proof-must-be-dpop")
+		h.ask("", h.proof(), fields{"X-Forwarded-Proto": "https, http"}).refused(400, wire.BadRequest, "must be http or https")
+		h.authorize(rootToken, "?proof=mtls").refused(400, wire.BadRequest, "proof must be dpop")
 	})
 	t.Run("unbound tokens", func(t *testing.T) {
 		t.Parallel()
@@ -153,7 +153,7 @@ func TestAttacksOnBoundTokens(t *testing.T) {
 		h.authorize(rootToken, "", "Authorization", "Bearer "+h.token).ok()
 		h.authorize(rootToken, "", h.headers(h.proof(), nil)...).challenges(noToken).notes("reason", "no_token")
 		h.ask("", nil, fields{"Authorization": "Bearer " + h.token}).ok()
-		h.ask("", h.proof(), nil).challengedWith(401, "@send-it-as-bearer")
+		h.ask("", h.proof(), nil).challengedWith(401, "with the Bearer scheme")
 		h.ask("", nil, fields{"Authorization": "Bearer x"}).challenges(badToken)
 		h.ask("", nil, fields{"Authorization": nil}).challenges(noToken + `, DPoP realm="acme", algs="` + strings.Join(dpop.Algs(), " ") + `"`)
 		h.must("jwt/verify/acme", fields{"token": h.token, "explain": true}).has("data.active", "true", "data.token_type", "", "data.checks.10.name", "scopes")
@@ -179,8 +179,8 @@ func TestExplainOfAnIDToken(t *testing.T) {
 	t.Parallel()
 	p := newOpenIDProvider(t)
 	id := p.must(consentAt, openIDLoginOf("ann")).text("data.id_token")
-	p.must("jwt/verify/acme", fields{"token": id, "explain": true}).warnedOf("@this-is-an-id-token").
-		has("data.reason", "wrong_type", "data.checks.2.reason", "wrong_type", "data.checks.8.result", "passed").says("data.checks.2.message", "@id-token")
+	p.must("jwt/verify/acme", fields{"token": id, "explain": true}).warnedOf("this is an ID token").
+		has("data.reason", "wrong_type", "data.checks.2.reason", "wrong_type", "data.checks.8.result", "passed").says("data.checks.2.message", "ID token")
 }
 
 func TestExplainKnowsTheAlgorithmOfEachVersion(t *testing.T) {
@@ -190,7 +190,7 @@ func TestExplainKnowsTheAlgorithmOfEachVersion(t *testing.T) {
 	p.must("jwt/rotate/acme", fields{"alg": "EdDSA"})
 	p.must("jwt/compromise/acme", fields{"kid": kid}) // the next version signs at once
 	next := p.must("jwt/sign/acme/access", fields{"sub": "ann"}).text("data.kid")
-	for alg, message := range map[string]string{"EdDSA": "@does-not-match", "ES256": "@not-algorithm-of-key-names"} {
+	for alg, message := range map[string]string{"EdDSA": "does not match", "ES256": "not the algorithm of the key that it names"} {
 		header := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"` + alg + `","kid":"` + next + `"}`))
 		p.must("jwt/verify/acme", fields{"token": header + ".e30." + strings.Repeat("A", 86), "explain": true}).says("data.checks.1.message", message)
 	}

@@ -16,7 +16,7 @@ func TestProfileWriteNamesWhatItWidens(t *testing.T) {
 	strict := ordersProfile().with(fields{"subject": "^user:", "claims": fields{"allowed": []string{}}})
 	p.must(accessAt, strict).has("warnings", "")
 	p.must(accessAt, strict).has("warnings", "")
-	p.must(accessAt, fields{"ttl": "5m"}).says("warnings", "@widens-audience-subject-claims-allowed").
+	p.must(accessAt, fields{"ttl": "5m"}).says("warnings", "widens audience, subject, claims.allowed, and resets scopes").
 		notes("widened", "audience subject claims.allowed").has("data.profile.subject", "")
 }
 
@@ -36,8 +36,8 @@ func TestProfileUpdateKeepsTheOtherFields(t *testing.T) {
 	p.must(accessAt, merge.with(fields{"clear": []string{"subject"}})).has("warnings", "[the update widens subject]")
 
 	for text, body := range map[string]fields{
-		"@give-a-member": merge, "@needs-merge": {"clear": []string{"ttl"}}, "clear @is-not-one": merge.with(fields{"clear": []string{"scope"}}),
-		"ttl @above-max-ttl": merge.with(fields{"max_ttl": 1}), "ttl @both-given": merge.with(fields{"ttl": 1, "clear": []string{"ttl"}}),
+		"nothing to change": merge, "needs 'merge'": {"clear": []string{"ttl"}}, "clear | is not one of": merge.with(fields{"clear": []string{"scope"}}),
+		"ttl | above max_ttl": merge.with(fields{"max_ttl": 1}), "ttl | both set and cleared": merge.with(fields{"ttl": 1, "clear": []string{"ttl"}}),
 	} {
 		p.root("PUT", accessAt, body).refused(400, wire.BadRequest, text).wroteNothing()
 	}
@@ -57,8 +57,8 @@ func TestClientWriteNamesWhatItDrops(t *testing.T) {
 	p := newProvider(t)
 	p.must("auth/approle/role/next", fields{"application": "web"})
 	p.must(clientsAt+"web", secretClient().with(fields{"redirect_uris": []string{callback + "2", callback}, "token_endpoint_auth_method": "client_secret_post"})).has("warnings", "")
-	p.must(clientsAt+"web", secretClient().with(fields{"approle": "next"})).says("warnings", "@had-in-redirect-uris-approle")
-	p.must(clientsAt+"web", publicClient().with(fields{"grant_types": nil})).says("warnings", "@had-in-grant-types")
+	p.must(clientsAt+"web", secretClient().with(fields{"approle": "next"})).says("warnings", "settings: redirect_uris, approle]")
+	p.must(clientsAt+"web", publicClient().with(fields{"grant_types": nil})).says("warnings", "settings: grant_types, profiles, token_endpoint_auth_method]")
 }
 
 func TestLoginNamesTheClaimsThatItChangesForOthers(t *testing.T) {
@@ -69,15 +69,15 @@ func TestLoginNamesTheClaimsThatItChangesForOthers(t *testing.T) {
 	}
 	p.must(consentAt, as("ann", "password", "blue")).has("warnings", "")
 	p.must(consentAt, as("ann", "passkey", "blue")).has("warnings", "")
-	second := p.must(consentAt, as("ann", "passkey", "green")).says("warnings", "@these-claims-org-id").notes("changed_rights", "org_id")
+	second := p.must(consentAt, as("ann", "passkey", "green")).says("warnings", "to this client: org_id;").notes("changed_rights", "org_id")
 	if text := second.text("warnings"); strings.Contains(text, "blue") || strings.Contains(text, "green") {
 		t.Errorf("the warning has a value: %s", text)
 	}
-	p.must(consentAt, codeLoginOf("ann")).says("warnings", "@these-claims-org-id-role")
+	p.must(consentAt, codeLoginOf("ann")).says("warnings", "to this client: org_id, role;")
 
 	p.must("jwt/revoke/acme", fields{"sub": "ann"})
 	p.must(consentAt, as("ann", "password", "blue")).has("warnings", "")
 
 	p.meanwhile(audit.TypeIntent, "POST", consentAt, loginOf("bob"))
-	p.must(consentAt, as("bob", "password", "blue")).says("warnings", "@these-claims-org-id-role")
+	p.must(consentAt, as("bob", "password", "blue")).says("warnings", "to this client: org_id, role;")
 }

@@ -24,38 +24,38 @@ func TestInvalidClientsAreRefused(t *testing.T) {
 		change fields
 		text   string
 	}{
-		{fields{"grant_types": []string{}}, "grant_types @grant-types-is-missing"},
-		{fields{"grant_types": []string{"password"}}, "grant_types @grant-types-must"},
+		{fields{"grant_types": []string{}}, "grant_types | 'grant_types' is missing"},
+		{fields{"grant_types": []string{"password"}}, "grant_types | 'grant_types' must be"},
 		{fields{"grant_types": []string{"refresh_token", "refresh_token"}}, "twice"},
-		{fields{"grant_types": 1}, "grant_types @wrong-type"},
-		{fields{"profiles": nil}, "profiles @profiles-is-missing"},
-		{fields{"profiles": []string{"access", "absent"}}, "profiles @has-no-profile"},
-		{fields{"redirect_uris": nil}, "redirect_uris @redirect-uris-is-missing"},
-		{uris(many...), "redirect_uris @at-most-64"},
+		{fields{"grant_types": 1}, "grant_types | wrong type"},
+		{fields{"profiles": nil}, "profiles | 'profiles' is missing"},
+		{fields{"profiles": []string{"access", "absent"}}, "profiles | has no profile"},
+		{fields{"redirect_uris": nil}, "redirect_uris | 'redirect_uris' is missing"},
+		{uris(many...), "redirect_uris | at most 64"},
 		{uris(callback, callback), "twice"},
 		{uris(""), "redirect_uris"},
 		{uris("/cb"), "absolute"},
 		{uris("urn:ietf:wg:oauth:2.0:oob"), "absolute"},
 		{uris(callback + "#"), "fragment"},
-		{uris("https://ann@shop.example/cb"), "redirect_uris @user-info"},
+		{uris("https://ann@shop.example/cb"), "redirect_uris | user info"},
 		{uris("https://*.example/cb"), "wildcard"},
 		{uris("https:///cb"), "host"},
 		{uris("http://shop.example/cb"), "loopback"},
 		{uris("HTTP://127.0.0.1.example/cb"), "loopback"},
 		{uris("JavaScript://x/cb"), "scheme"},
 		{uris(callback + " "), "redirect_uris"},
-		{fields{"token_endpoint_auth_method": "private_key_jwt"}, "token_endpoint_auth_method @token-endpoint-auth-method-must"},
-		{fields{"token_endpoint_auth_method": "none"}, "dpop_bound_access_tokens @must-set-dpop-bound-access-tokens"},
-		{none, "grant_types @client-credentials-needs-client-with-secret"},
-		{none.with(fields{"approle": "web"}), "approle @approle-for-client-with-secret"},
-		{fields{"approle": "absent"}, "approle @has-no-role"},
-		{fields{"approle": "other"}, "approle @has-no-role"},
-		{fields{"approle": "open"}, "approle @must-require-a-secret-id"},
+		{fields{"token_endpoint_auth_method": "private_key_jwt"}, "token_endpoint_auth_method | 'token_endpoint_auth_method' must be"},
+		{fields{"token_endpoint_auth_method": "none"}, "dpop_bound_access_tokens | must set 'dpop_bound_access_tokens'"},
+		{none, "grant_types | requires a confidential client"},
+		{none.with(fields{"approle": "web"}), "approle | 'approle' is only for confidential clients"},
+		{fields{"approle": "absent"}, "approle | has no role"},
+		{fields{"approle": "other"}, "approle | has no role"},
+		{fields{"approle": "open"}, "approle | must require a secret ID"},
 	} {
 		p.root("PUT", clientsAt+"web", secretClient().with(c.change)).refused(400, wire.BadRequest, c.text).wroteNothing()
 	}
 	p.root("PUT", clientsAt+"web", secretClient().with(fields{"client_secret": "x"})).refused(400, wire.UnknownField, "client_secret")
-	p.root("PUT", clientsAt+"nobody", publicClient()).refused(400, wire.BadRequest, "name @no-application")
+	p.root("PUT", clientsAt+"nobody", publicClient()).refused(400, wire.BadRequest, "name | there is no application")
 	p.root("PUT", "jwt/issuers/absent/clients/shop", publicClient()).refused(400, wire.IssuerNotFound, "")
 	p.root("DELETE", "jwt/issuers/absent/clients/shop", nil).refused(400, wire.IssuerNotFound, "")
 	p.root("GET", clientsAt+"web", nil).has("data", before)

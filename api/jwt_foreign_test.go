@@ -101,33 +101,33 @@ func TestForeignIssuerSettings(t *testing.T) {
 		change fields
 		text   string
 	}{
-		{fields{"issuer": nil, "jwks_url": nil, "algs": nil, "audience": nil, "subject": nil, "max_ttl": nil}, "algs @missing-algs-audience-issuer-jwks-url"},
-		{fields{"algs": []string{"HS256"}}, "algs @algs-must-be"}, {fields{"algs": []string{"none"}}, "algs @algs-must-be"},
-		{fields{"max_ttl": 0}, "max_ttl @max-ttl-must"}, {fields{"max_ttl": "745h"}, "max_ttl @max-ttl-must"}, {fields{"max_ttl": "1500ms"}, "max_ttl @max-ttl-must"},
-		{fields{"leeway": 61}, "leeway @leeway-must-be"},
-		{fields{"subject": "{{sub}}"}, "subject @subject-must-be-like"}, {fields{"subject": "corp{{sub}}"}, "subject @subject-must-be-like"}, {fields{"subject": "corp:"}, "subject @subject-must-be-like"},
-		{fields{"subject": "corp:{{oid}}:{{sub}}"}, "subject @subject-must-be-like"}, {fields{"subject": "a b:{{sub}}"}, "subject @subject-must-be-like"},
-		{fields{"subject": "token:{{sub}}"}, "subject @must-not-begin-with-token"},
-		{fields{"issuer": many(9)}, "issuer @1-to-8-values"}, {fields{"audience": []string{""}}, "audience @empty-or-longer"}, {fields{"issuer": "https://idp.example\n"}, "issuer @white-space"},
-		{fields{"audience": "sgt." + strings.Repeat("a", 48)}, "audience @looks-like-a-token"},
-		{fields{"claims": fields{"typ": []string{"a"}}}, "claims @not-a-json-pointer"}, {fields{"claims": fields{"/a~b": []string{"a"}}}, "claims @not-a-json-pointer"},
-		{fields{"claims": fields{"/typ": []string{}}}, "claims @1-to-64-values"}, {fields{"claims": manyRules}, "claims @limited-to-64-rules"},
-		{fields{"jwks_url": "/keys"}, "jwks_url @jwks-url-want-a-url"}, {fields{"jwks_ca_pem": "ca.pem"}, "jwks_url @its-ca"},
-		{fields{"issuer": "https://signet.example/issuers/acme/"}, "@another-issuer-issuer-url"},
+		{fields{"issuer": nil, "jwks_url": nil, "algs": nil, "audience": nil, "subject": nil, "max_ttl": nil}, "algs | missing: algs, audience, issuer, jwks_url, max_ttl, subject"},
+		{fields{"algs": []string{"HS256"}}, "algs | 'algs' must contain"}, {fields{"algs": []string{"none"}}, "algs | 'algs' must contain"},
+		{fields{"max_ttl": 0}, "max_ttl | 'max_ttl' must be"}, {fields{"max_ttl": "745h"}, "max_ttl | 'max_ttl' must be"}, {fields{"max_ttl": "1500ms"}, "max_ttl | 'max_ttl' must be"},
+		{fields{"leeway": 61}, "leeway | 'leeway' must be"},
+		{fields{"subject": "{{sub}}"}, "subject | 'subject' must be like"}, {fields{"subject": "corp{{sub}}"}, "subject | 'subject' must be like"}, {fields{"subject": "corp:"}, "subject | 'subject' must be like"},
+		{fields{"subject": "corp:{{oid}}:{{sub}}"}, "subject | 'subject' must be like"}, {fields{"subject": "a b:{{sub}}"}, "subject | 'subject' must be like"},
+		{fields{"subject": "token:{{sub}}"}, "subject | must not begin with token:"},
+		{fields{"issuer": many(9)}, "issuer | 1 to 8 values"}, {fields{"audience": []string{""}}, "audience | empty or longer"}, {fields{"issuer": "https://idp.example\n"}, "issuer | white space"},
+		{fields{"audience": "sgt." + strings.Repeat("a", 48)}, "audience | looks like a token"},
+		{fields{"claims": fields{"typ": []string{"a"}}}, "claims | not a JSON pointer"}, {fields{"claims": fields{"/a~b": []string{"a"}}}, "claims | not a JSON pointer"},
+		{fields{"claims": fields{"/typ": []string{}}}, "claims | 1 to 64 values"}, {fields{"claims": manyRules}, "claims | limited to 64 rules"},
+		{fields{"jwks_url": "/keys"}, "jwks_url | jwks_url: expected a URL"}, {fields{"jwks_ca_pem": "ca.pem"}, "jwks_url | its CA"},
+		{fields{"issuer": "https://signet.example/issuers/acme/"}, "another issuer has this issuer URL"},
 	} {
 		f.write(tc.change).refused(400, wire.BadRequest, tc.text)
 	}
 	other := &abroad{f.provider, f.idp, "acme"}
-	other.write(fields{"issuer": "x"}).refused(400, wire.BadRequest, "@issuer-of-name")
+	other.write(fields{"issuer": "x"}).refused(400, wire.BadRequest, "has this name")
 	other.name = "sgt." + strings.Repeat("a", 48)
-	other.write(fields{"issuer": "x", "subject": "x:{{sub}}"}).refused(400, wire.BadRequest, "name @name-looks-like-a-token")
-	f.root("PUT", "jwt/issuers/corp", fields{"issuer": "https://new.example"}).refused(400, wire.BadRequest, "@foreign-issuer-name")
-	f.root("PUT", "jwt/issuers/new", fields{"issuer": f.idp.URL}).refused(400, wire.BadRequest, "@foreign-issuer-name-or-iss")
-	f.root("DELETE", "jwt/foreign/acme", nil).refused(400, wire.BadRequest, "@delete-at-jwt-issuers-acme")
+	other.write(fields{"issuer": "x", "subject": "x:{{sub}}"}).refused(400, wire.BadRequest, "name | name looks like a token")
+	f.root("PUT", "jwt/issuers/corp", fields{"issuer": "https://new.example"}).refused(400, wire.BadRequest, "a foreign issuer already has this name")
+	f.root("PUT", "jwt/issuers/new", fields{"issuer": f.idp.URL}).refused(400, wire.BadRequest, "a foreign issuer already has this name")
+	f.root("DELETE", "jwt/foreign/acme", nil).refused(400, wire.BadRequest, "delete it at jwt/issuers/acme")
 
-	f.warnsOf(f.write(fields{"claims": nil}), "@id-tokens-pass")
-	f.warnsOf(f.write(fields{"subject": "idp|{{sub}}"}), "@under-a-new-name")
-	f.write(fields{"jwks_ca_pem": nil}).refused(400, wire.BadRequest, "@give-servers-ca-in-jwks-ca")
+	f.warnsOf(f.write(fields{"claims": nil}), "ID tokens are accepted")
+	f.warnsOf(f.write(fields{"subject": "idp|{{sub}}"}), "under a new name")
+	f.write(fields{"jwks_ca_pem": nil}).refused(400, wire.BadRequest, "give the server's CA in 'jwks_ca_pem' (signet issuer foreign write --jwks-ca)")
 	f.write(fields{"jwks_url": f.idp.URL + "/typo"}).refused(400, wire.BadRequest, "status 404").has("field", "jwks_url")
 	f.judge(f.token(nil), "")
 	f.write(nil).notes("subject", "corp:{{sub}}", "issuer", f.idp.URL)
@@ -144,7 +144,7 @@ func TestForeignIssuerSettings(t *testing.T) {
 		f.root("DELETE", "jwt/foreign/corp", nil).ok()
 	}
 	f.root("GET", "jwt/foreign/corp", nil).refused(404, wire.NotFound, "")
-	f.root("POST", "jwt/verify/corp", fields{"token": f.token(nil)}).refused(400, wire.IssuerNotFound, "@no-issuer")
+	f.root("POST", "jwt/verify/corp", fields{"token": f.token(nil)}).refused(400, wire.IssuerNotFound, "there is no issuer")
 	f.send("PUT", "/v1/jwt/foreign/corp", read.Body.String(), wire.HeaderToken, maker).ok()
 }
 
@@ -195,7 +195,7 @@ func TestForeignTokens(t *testing.T) {
 			t.Errorf("%v at a gateway: %d", tc.claims, a.Code)
 		}
 	}
-	f.warnsOf(f.judge(f.token(fields{"typ": "ID"}), "wrong_type"), "@typ-missing-or-none")
+	f.warnsOf(f.judge(f.token(fields{"typ": "ID"}), "wrong_type"), "/typ is missing or has none")
 	token := f.token(nil)
 	signed := token[:strings.LastIndexByte(token, '.')]
 	f.judge(signed+"."+strings.Repeat("A", 86), "bad_signature")
@@ -268,7 +268,7 @@ func TestForeignIssuerHasNoOtherOperations(t *testing.T) {
 		f.send("POST", "/v1/jwt/introspect/corp", "token=a", wire.HeaderToken, rootToken, "Content-Type", formContent),
 		f.send("POST", "/v1/jwt/revocation/corp", "token=a", wire.HeaderToken, rootToken, "Content-Type", formContent),
 	} {
-		if a.Code < 400 || !says(t, a.Body.String(), "@corp-is-a-foreign-issuer") {
+		if a.Code < 400 || !says(t, a.Body.String(), "corp is a foreign issuer") {
 			t.Errorf("%s: %d %s", a.record().Path, a.Code, a.Body)
 		}
 	}
@@ -327,9 +327,9 @@ func TestForeignRevocation(t *testing.T) {
 
 	good := f.token(nil)
 	f.revoke(fields{"token": f.token(fields{"exp": now - 3600})}).has("data.expired", "true").wroteNothing()
-	f.revoke(fields{"token": "a.b"}).refused(400, wire.BadRequest, "@not-a-well-formed")
-	f.revoke(fields{"token": f.token(fields{"iss": "first"})}).refused(400, wire.BadRequest, "@another-iss")
-	f.revoke(fields{"token": good[:len(good)-86] + strings.Repeat("A", 86)}).refused(400, wire.BadRequest, "@none-of-its-present-keys")
+	f.revoke(fields{"token": "a.b"}).refused(400, wire.BadRequest, "not a well-formed")
+	f.revoke(fields{"token": f.token(fields{"iss": "first"})}).refused(400, wire.BadRequest, "belongs to another issuer")
+	f.revoke(fields{"token": good[:len(good)-86] + strings.Repeat("A", 86)}).refused(400, wire.BadRequest, "none of the issuer's current keys")
 	for range 2 {
 		f.root("POST", "jwt/revoke/renamed", fields{"token": good}, "Idempotency-Key", "0123456789abcdef0123456789abcdef").has("data.effective", "everywhere")
 	}
@@ -378,7 +378,7 @@ func TestForeignSubCollision(t *testing.T) {
 	}
 	f.judge(f.token(fields{"sub": "partner:alice"}), "").has("data.subject", "corp:partner:alice", "data.client_id", "")
 	f.judge(f.token(fields{"sub": nil}), "").has("data.subject", "")
-	other.write(fields{"subject": "corp:eu:{{sub}}"}).refused(400, wire.BadRequest, "@could-not-be-told-apart")
+	other.write(fields{"subject": "corp:eu:{{sub}}"}).refused(400, wire.BadRequest, "could not be told apart")
 
 	other.revoke(fields{"batch_input": []fields{{"sub": "user:1"}, {"jti": claims["jti"]}}}).ok()
 	other.judge(other.token(claims), "revoked")
@@ -386,8 +386,8 @@ func TestForeignSubCollision(t *testing.T) {
 	f.must("jwt/revoke/acme", fields{"batch_input": []fields{{"sub": "user:1"}, {"jti": claims["jti"]}, {"client_id": "shop"}}})
 	f.must("identity/applications/shop/block", fields{"reason": "a test"})
 	f.judge(token, "")
-	f.warnsOf(other.revoke(fields{"sub": "corp:user:1"}), "@whose-tokens-stay-active")
-	f.warnsOf(f.must("jwt/revoke/acme", fields{"sub": "corp:user:1"}), "@whose-tokens-stay-active")
+	f.warnsOf(other.revoke(fields{"sub": "corp:user:1"}), "tokens weren't revoked")
+	f.warnsOf(f.must("jwt/revoke/acme", fields{"sub": "corp:user:1"}), "tokens weren't revoked")
 
 	f.warnsOf(f.write(nil), "acme/access, acme/stock")
 	for _, name := range []string{"access", "stock"} {
@@ -443,14 +443,14 @@ func TestJWKSFetchLimits(t *testing.T) {
 		"redirect": func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, stranger.idp.URL+mockissuer.JWKSPath, http.StatusFound)
 		},
-		"@more-than-256-kib": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) },
-		"@more-than-100-keys": func(w http.ResponseWriter, _ *http.Request) {
+		"more than 256 KiB": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) },
+		"more than 100 keys": func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, `{"keys":[{}`+strings.Repeat(",{}", 100)+`]}`)
 		},
 	} {
 		f.idp.Handle(mockissuer.JWKSPath, serve)
 		f.warnsOf(f.write(nil), cause)
-		a := f.gateway("", "Bearer "+known).refused(503, wire.IssuerUnavailable, "@was-not-judged")
+		a := f.gateway("", "Bearer "+known).refused(503, wire.IssuerUnavailable, "can't verify the token")
 		if r := a.record(); r.Outcome != audit.OutcomeFailed || strings.Contains(a.Body.String(), "127.0.0.1") {
 			t.Errorf("%s is recorded as %+v", a.Body, r)
 		}

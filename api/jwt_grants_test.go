@@ -15,39 +15,39 @@ func TestInvalidConsentsAreRefused(t *testing.T) {
 		code   wire.Code
 		text   string
 	}{
-		{fields{"client_id": nil}, wire.BadRequest, "client_id @client-id-is-missing"},
-		{fields{"client_id": "nobody"}, wire.BadRequest, "client_id @has-no-client"},
-		{fields{"sub": nil}, wire.BadRequest, "sub @sub-must-be"},
-		{fields{"sub": strings.Repeat("a", 1025)}, wire.BadRequest, "sub @sub-must-be"},
-		{fields{"sub": "shop"}, wire.BadRequest, "sub @must-differ"},
+		{fields{"client_id": nil}, wire.BadRequest, "client_id | 'client_id' is missing"},
+		{fields{"client_id": "nobody"}, wire.BadRequest, "client_id | has no client"},
+		{fields{"sub": nil}, wire.BadRequest, "sub | 'sub' must be"},
+		{fields{"sub": strings.Repeat("a", 1025)}, wire.BadRequest, "sub | 'sub' must be"},
+		{fields{"sub": "shop"}, wire.BadRequest, "sub | must differ"},
 		{fields{"scope": "orders:read stock:read"}, wire.ClaimNotAllowed, "stock:read"},
-		{fields{"scope": "orders:read\torders:write"}, wire.BadRequest, "scope @scope-character-u-0009"},
+		{fields{"scope": "orders:read\torders:write"}, wire.BadRequest, "scope | 'scope' has the character U+0009"},
 		{fields{"aud": "api://stock"}, wire.ClaimNotAllowed, "api://stock"},
 		{fields{"claims": []string{"role"}}, wire.ClaimNotAllowed, "claims"},
 		{fields{"claims": fields{"exp": 1}}, wire.ClaimNotAllowed, "exp"},
 		{fields{"claims": fields{"client_id": "web"}}, wire.ClaimNotAllowed, "client_id"},
-		{fields{"claims": fields{"role": strings.Repeat("a", 4096)}}, wire.BadRequest, "claims @at-most-4096"},
-		{fields{"claims": fields{"name": strings.Repeat("a", 5000)}}, wire.BadRequest, "@fewer-identity-claims"},
-		{fields{"redirect_uri": nil}, wire.BadRequest, "redirect_uri @redirect-uri-is-missing"},
-		{fields{"redirect_uri": nil, "code_challenge": nil, "code_challenge_method": "S256"}, wire.BadRequest, "redirect_uri @redirect-uri-is-missing"},
-		{fields{"redirect_uri": callback + "/"}, wire.BadRequest, "redirect_uri @do-not-send-browser-there"},
-		{fields{"redirect_uri": "https://shop.example:443/cb"}, wire.BadRequest, "redirect_uri @do-not-send-browser-there"},
-		{fields{"code_challenge": nil}, wire.BadRequest, "code_challenge @needs-pkce"},
-		{fields{"code_challenge_method": "plain"}, wire.BadRequest, "code_challenge_method @must-be-s256"},
-		{fields{"code_challenge": pkceChallenge + "="}, wire.BadRequest, "code_challenge @43-characters"},
-		{fields{"code_challenge": pkceChallenge + "\n"}, wire.BadRequest, "code_challenge @43-characters"},
-		{fields{"code_challenge": pkceChallenge[1:]}, wire.BadRequest, "code_challenge @43-characters"},
+		{fields{"claims": fields{"role": strings.Repeat("a", 4096)}}, wire.BadRequest, "claims | at most 4096"},
+		{fields{"claims": fields{"name": strings.Repeat("a", 5000)}}, wire.BadRequest, "fewer identity claims"},
+		{fields{"redirect_uri": nil}, wire.BadRequest, "redirect_uri | 'redirect_uri' is required"},
+		{fields{"redirect_uri": nil, "code_challenge": nil, "code_challenge_method": "S256"}, wire.BadRequest, "redirect_uri | 'redirect_uri' is required"},
+		{fields{"redirect_uri": callback + "/"}, wire.BadRequest, "redirect_uri | do not send the browser there"},
+		{fields{"redirect_uri": "https://shop.example:443/cb"}, wire.BadRequest, "redirect_uri | do not send the browser there"},
+		{fields{"code_challenge": nil}, wire.BadRequest, "code_challenge | needs PKCE"},
+		{fields{"code_challenge_method": "plain"}, wire.BadRequest, "code_challenge_method | must be S256"},
+		{fields{"code_challenge": pkceChallenge + "="}, wire.BadRequest, "code_challenge | 43 characters"},
+		{fields{"code_challenge": pkceChallenge + "\n"}, wire.BadRequest, "code_challenge | 43 characters"},
+		{fields{"code_challenge": pkceChallenge[1:]}, wire.BadRequest, "code_challenge | 43 characters"},
 		{fields{"ttl": "1h"}, wire.UnknownField, "ttl"},
 	} {
 		p.root("POST", consentAt, codeLoginOf("ann").with(c.change)).refused(400, c.code, c.text).wroteNothing()
 	}
 	p.root("POST", "jwt/grant/absent/access", loginOf("ann")).refused(400, wire.IssuerNotFound, "")
 	p.root("POST", "jwt/grant/acme/absent", loginOf("ann")).refused(400, wire.ProfileNotFound, "")
-	p.root("POST", "jwt/grant/acme/stock", loginOf("ann")).refused(400, wire.BadRequest, "@not-among-the-profiles")
+	p.root("POST", "jwt/grant/acme/stock", loginOf("ann")).refused(400, wire.BadRequest, "not among the profiles")
 	p.must(clientsAt+"shop", publicClient().with(fields{"grant_types": []string{"refresh_token"}}))
-	p.root("POST", consentAt, codeLoginOf("ann")).refused(400, wire.BadRequest, "@lacks-grant-type-authorization-code")
+	p.root("POST", consentAt, codeLoginOf("ann")).refused(400, wire.BadRequest, "lacks the grant type authorization_code")
 	p.must(clientsAt+"web", secretClient().with(fields{"grant_types": []string{"client_credentials"}}))
-	p.root("POST", consentAt, loginOf("ann").with(fields{"client_id": "web"})).refused(400, wire.BadRequest, "@does-not-act-for-users")
+	p.root("POST", consentAt, loginOf("ann").with(fields{"client_id": "web"})).refused(400, wire.BadRequest, "can't log users in")
 	p.must("identity/applications/shop/block", fields{"reason": "a test"})
 	p.root("POST", consentAt, loginOf("ann")).refused(403, wire.ApplicationBlocked, "").wroteNothing()
 	p.grants("ann").has("data.grants", "[]")
@@ -112,24 +112,24 @@ func TestInvalidGrantChangesAreRefused(t *testing.T) {
 		code   wire.Code
 		text   string
 	}{
-		{fields{"client_id": nil}, wire.BadRequest, "client_id @client-id-is-missing"},
-		{fields{"client_id": "nobody"}, wire.BadRequest, "client_id @has-no-client"},
-		{fields{"sub": nil}, wire.BadRequest, "sub @sub-must-be"},
-		{fields{"scope": nil}, wire.BadRequest, "scope @scope-is-missing"},
+		{fields{"client_id": nil}, wire.BadRequest, "client_id | 'client_id' is missing"},
+		{fields{"client_id": "nobody"}, wire.BadRequest, "client_id | has no client"},
+		{fields{"sub": nil}, wire.BadRequest, "sub | 'sub' must be"},
+		{fields{"scope": nil}, wire.BadRequest, "scope | 'scope' is required"},
 		{fields{"scope": "stock:read"}, wire.ClaimNotAllowed, "stock:read"},
-		{fields{"claims": fields{"email": "ann@example.com"}}, wire.BadRequest, "claims @identity-claim"},
+		{fields{"claims": fields{"email": "ann@example.com"}}, wire.BadRequest, "claims | identity claim"},
 		{fields{"claims": fields{"iss": "x"}}, wire.ClaimNotAllowed, "iss"},
-		{fields{"claims": fields{"role": strings.Repeat("a", 4096)}}, wire.BadRequest, "claims @at-most-4096"},
+		{fields{"claims": fields{"role": strings.Repeat("a", 4096)}}, wire.BadRequest, "claims | at most 4096"},
 		{fields{"redirect_uri": callback}, wire.UnknownField, "redirect_uri"},
 	} {
 		p.root("POST", "jwt/grant/acme", loginOf("ann").with(c.change)).refused(400, c.code, c.text).wroteNothing()
 	}
-	p.root("POST", "jwt/grant/acme", loginOf("bob")).refused(404, wire.NotFound, "@has-no-grant").wroteNothing()
+	p.root("POST", "jwt/grant/acme", loginOf("bob")).refused(404, wire.NotFound, "has no grant").wroteNothing()
 	p.root("POST", "jwt/grant/absent", loginOf("ann")).refused(400, wire.IssuerNotFound, "")
-	p.root("POST", "jwt/grants/acme", nil).refused(400, wire.BadRequest, "sub @sub-must-be")
+	p.root("POST", "jwt/grants/acme", nil).refused(400, wire.BadRequest, "sub | 'sub' must be")
 	p.root("POST", "jwt/grants/absent", fields{"sub": "ann"}).refused(400, wire.IssuerNotFound, "")
-	p.root("POST", "jwt/revoke/acme", fields{"sub": "ann", "client_id": "shop", "issued_before": 5}).refused(400, wire.BadRequest, "@omit-issued-before")
-	p.root("POST", "jwt/revoke/acme", fields{"sub": "ann", "client_id": "shop", "jti": "a"}).refused(400, wire.BadRequest, "@exactly-one")
+	p.root("POST", "jwt/revoke/acme", fields{"sub": "ann", "client_id": "shop", "issued_before": 5}).refused(400, wire.BadRequest, "omit issued_before")
+	p.root("POST", "jwt/revoke/acme", fields{"sub": "ann", "client_id": "shop", "jti": "a"}).refused(400, wire.BadRequest, "exactly one")
 	p.root("POST", "jwt/revoke/acme", fields{"token": "sgr." + strings.Repeat("A", 80)}).refused(400, wire.BadRequest, "damaged")
 	p.grants("ann").has("data", before)
 }

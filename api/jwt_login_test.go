@@ -31,10 +31,10 @@ func TestLoginsWithTokensThatSignetIssued(t *testing.T) {
 	login(custom).ok() // as at jwt/verify, only the token endpoint binds a token
 
 	p.must("jwt/revoke/acme", fields{"client_id": "shop"})
-	login(idToken).refused(400, wire.InvalidCredentials, "@has-been-revoked").notes("cause", "revoked")
+	login(idToken).refused(400, wire.InvalidCredentials, "has been revoked").notes("cause", "revoked")
 
 	p.root("DELETE", "jwt/issuers/acme", nil).ok()
-	login(custom).refused(400, wire.InvalidCredentials, "@its-issuer-is-deleted").notes("cause", "unknown_key")
+	login(custom).refused(400, wire.InvalidCredentials, "its issuer is deleted").notes("cause", "unknown_key")
 	p.must("jwt/issuers/acme/undelete", nil)
 	login(custom).ok()
 }
@@ -43,7 +43,7 @@ func TestCallbackInAQueryChecksIss(t *testing.T) {
 	t.Parallel()
 	s := (&matrixNode{provider: newProvider(t)}).trust(noIssuer)
 	query := url.Values{"state": {s.state}, "code": {"c"}, "client_nonce": {"mine"}, "iss": {"https://other.example"}}
-	s.send("GET", "/v1/"+s.mount("oidc")+"/oidc/callback?"+query.Encode(), "").refused(400, wire.InvalidCredentials, "@another-provider")
+	s.send("GET", "/v1/"+s.mount("oidc")+"/oidc/callback?"+query.Encode(), "").refused(400, wire.InvalidCredentials, "another provider")
 }
 
 func TestRejectionsNameTheLimitOfAJWT(t *testing.T) {
@@ -57,11 +57,11 @@ func TestRejectionsNameTheLimitOfAJWT(t *testing.T) {
 		return base64.RawURLEncoding.EncodeToString(mustMarshal(t, fields{"alg": "ES256", "x": extra})) + ".e30.AAAA"
 	}
 	for limit, token := range map[string]string{
-		"@token-longer-than-64-kib":           f.idp.Token(mockissuer.Claims{"x": strings.Repeat("a", 50<<10)}),
-		"@payload-objects-or-arrays-more":     f.idp.Token(mockissuer.Claims{"x": deep}),
-		"@payload-name-longer-than-256-bytes": f.idp.Token(mockissuer.Claims{strings.Repeat("a", 300): 1}),
-		"@header-longer-than-16-kib":          header(strings.Repeat("a", 30<<10)),
-		"@header-objects-or-arrays-more":      header(deep),
+		"token is longer than 64 KiB":                     f.idp.Token(mockissuer.Claims{"x": strings.Repeat("a", 50<<10)}),
+		"payload has objects or arrays more than 32 deep": f.idp.Token(mockissuer.Claims{"x": deep}),
+		"payload has a name longer than 256 bytes":        f.idp.Token(mockissuer.Claims{strings.Repeat("a", 300): 1}),
+		"header is longer than 16 KiB":                    header(strings.Repeat("a", 30<<10)),
+		"header has objects or arrays more than 8 deep":   header(deep),
 	} {
 		login(token).refused(400, wire.InvalidCredentials, limit)
 		f.revoke(fields{"token": token}).refused(400, wire.BadRequest, limit)

@@ -99,10 +99,10 @@ func TestOpaqueTokensAreRevoked(t *testing.T) {
 	}
 	token := p.signed("access", nil)
 	p.revoke(token).refused(400, wire.WrongClient, "")
-	p.revoke(token+" "+p.signed("access", nil)).refused(400, wire.BadRequest, "@more-than-one-token")
-	p.revoke(token[:300]).ok().warnedOf("@nothing-revoked-opaque-token-cut-off")
-	p.root("POST", "jwt/revoke/acme", fields{"token": token[:300]}).refused(400, wire.BadRequest, "@cut-off")
-	p.root("POST", "jwt/revoke/acme", fields{"jti": token}).refused(400, wire.BadRequest, "@looks-like-a-token")
+	p.revoke(token+" "+p.signed("access", nil)).refused(400, wire.BadRequest, "more than one token")
+	p.revoke(token[:300]).ok().warnedOf("nothing was revoked: the opaque token is truncated")
+	p.root("POST", "jwt/revoke/acme", fields{"token": token[:300]}).refused(400, wire.BadRequest, "truncated")
+	p.root("POST", "jwt/revoke/acme", fields{"jti": token}).refused(400, wire.BadRequest, "looks like a token")
 	p.must("jwt/verify/acme", fields{"token": token, "single_use": true}).has("data.active", "true")
 	p.verify(token).has("data.reason", "replayed")
 }
@@ -116,14 +116,14 @@ func TestOpaqueTokensThatDoNotOpen(t *testing.T) {
 	_, refresh := p.login(loginOf("ann"))
 	changed := token[:40] + map[bool]string{true: "B", false: "A"}[token[40] == 'A'] + token[41:]
 	for _, c := range []struct{ name, token, reason, check, warning string }{
-		{"changed", changed, "bad_signature", "@does-not-open", ""},
-		{"another issuer's", p.must("jwt/sign/other/access", fields{"sub": "ann"}).text("data.token"), "bad_signature", "@does-not-open", ""},
-		{"cut at a step", token[:256], "bad_signature", "@does-not-open", ""},
-		{"cut", token[:len(token)-1], "malformed", "@cut-off", "@cut-off"},
-		{"the prefix alone", "sgo.", "malformed", "@cut-off", ""},
+		{"changed", changed, "bad_signature", "can't be decrypted", ""},
+		{"another issuer's", p.must("jwt/sign/other/access", fields{"sub": "ann"}).text("data.token"), "bad_signature", "can't be decrypted", ""},
+		{"cut at a step", token[:256], "bad_signature", "can't be decrypted", ""},
+		{"cut", token[:len(token)-1], "malformed", "truncated", "truncated"},
+		{"the prefix alone", "sgo.", "malformed", "truncated", ""},
 		{"a refresh token renamed", "sgo." + refresh[4:], "", "", "*"},
-		{"line breaks", token[:100] + strings.Repeat("\n", 256) + token[100:], "malformed", "@other-text", "@white-space"},
-		{"quoted", `"` + token + `"`, "malformed", "@not-a-well-formed", "@in-quotes"},
+		{"line breaks", token[:100] + strings.Repeat("\n", 256) + token[100:], "malformed", "contains extra text", "white space"},
+		{"quoted", `"` + token + `"`, "malformed", "not a well-formed", "in quotes"},
 	} {
 		a := p.must("jwt/verify/acme", fields{"token": c.token, "explain": true}).has("data.active", "false")
 		if c.reason != "" {
@@ -131,9 +131,9 @@ func TestOpaqueTokensThatDoNotOpen(t *testing.T) {
 		}
 		p.authorize(rootToken, "?jwt=1", "Authorization", "Bearer "+c.token).challengedWith(401, `error="invalid_token"`)
 	}
-	p.must("jwt/decrypt/acme", fields{"token": token}).has("data.reason", "malformed").warnedOf("@use-jwt-verify")
-	p.refresh(token).fails(400, "invalid_grant").says("error_description", "@an-opaque-access-token")
-	p.send("GET", "/v1/sys/mounts", "", wire.HeaderToken, token).says("errors", "@is-an-opaque-access-token")
+	p.must("jwt/decrypt/acme", fields{"token": token}).has("data.reason", "malformed").warnedOf("use jwt/verify")
+	p.refresh(token).fails(400, "invalid_grant").says("error_description", "an opaque access token")
+	p.send("GET", "/v1/sys/mounts", "", wire.HeaderToken, token).says("errors", "is an opaque access token")
 	p.root("POST", "jwt/verify/"+token[:100], fields{"token": "x"})
 	if strings.Contains(p.auditLog(), token[:60]) {
 		t.Error("a misplaced token is in the audit log")
@@ -162,14 +162,14 @@ func TestOpaqueTokenLength(t *testing.T) {
 		a := p.root("POST", "jwt/sign/acme/access", fields{"sub": "ann", "claims": fields{"n": strings.Repeat("n", n)}})
 		if a.Code == 200 {
 			lengths[len(a.text("data.token"))] = true
-		} else if a.refused(400, wire.ClaimNotAllowed, "@the-profile-allows-1024"); strings.Contains(a.text("errors"), "opaque form") {
+		} else if a.refused(400, wire.ClaimNotAllowed, "the profile allows only 1024"); strings.Contains(a.text("errors"), "opaque form") {
 			refused++
 		}
 	}
 	if len(lengths) != 2 || !lengths[768] || !lengths[1024] || refused == 0 {
 		t.Errorf("lengths %v, and %d refusals of the opaque form", lengths, refused)
 	}
-	p.root("POST", consentAt, loginOf("ann").with(fields{"claims": fields{"n": strings.Repeat("n", 300)}})).refused(400, wire.ClaimNotAllowed, "@opaque-form").wroteNothing()
+	p.root("POST", consentAt, loginOf("ann").with(fields{"claims": fields{"n": strings.Repeat("n", 300)}})).refused(400, wire.ClaimNotAllowed, "opaque form").wroteNothing()
 }
 
 func TestClientLearnsNoClaimsOfAnOpaqueToken(t *testing.T) {
@@ -184,7 +184,7 @@ func TestClientLearnsNoClaimsOfAnOpaqueToken(t *testing.T) {
 			t.Errorf("the client is told %s", text)
 		}
 	}
-	silent(p.form("introspect", fields{"token": access}, web...).has("active", "true", "client_id", "web", "scope", "orders:read orders:write", "jti", "").warnedOf("@does-not-see-the-claims"))
+	silent(p.form("introspect", fields{"token": access}, web...).has("active", "true", "client_id", "web", "scope", "orders:read orders:write", "jti", "").warnedOf("can't see the claims"))
 	silent(p.form("introspect", fields{"token": refresh}, web...).has("active", "true"))
 	silent(p.form("introspect", fields{"token": access}, append(web, "Accept", mediaJWT)...).fails(403, "access_denied"))
 
@@ -235,7 +235,7 @@ func TestUnwrap(t *testing.T) {
 		}
 	}
 	p.introspect(gateway, opaque, "Accept", mediaJWT, "X-Vault-Wrap-TTL", "60").refused(400, wire.WrappingUnsupported, "")
-	p.authorize(gateway, "?jwt=true").refused(400, wire.BadRequest, "@jwt-must-be-1")
+	p.authorize(gateway, "?jwt=true").refused(400, wire.BadRequest, "jwt must be 1")
 }
 
 func TestAttackUnwrapWithoutRight(t *testing.T) {
@@ -248,7 +248,7 @@ func TestAttackUnwrapWithoutRight(t *testing.T) {
 			func() answer { return p.introspect(gateway, token, "Accept", mediaJWT) },
 		} {
 			before()
-			if a := ask().refused(403, wire.PermissionDenied, "@update-on-jwt-unwrap-acme"); a.Header()["X-Signet-Token"] != nil || a.Header()["Www-Authenticate"] != nil || a.record().Outcome == audit.OutcomeOK {
+			if a := ask().refused(403, wire.PermissionDenied, "update on jwt/unwrap/acme"); a.Header()["X-Signet-Token"] != nil || a.Header()["Www-Authenticate"] != nil || a.record().Outcome == audit.OutcomeOK {
 				t.Errorf("%v, recorded as %+v", a.Header(), a.record())
 			}
 		}
@@ -278,8 +278,8 @@ func TestPolicyCheckKnowsUnwrap(t *testing.T) {
 	p := newProvider(t)
 	for policy, warning := range map[string]string{
 		mayUnwrap: "", `path "jwt/unwrap/*" { capabilities = ["update"] }`: "",
-		`path "jwt/unwrap/acme" { capabilities = ["read"] }`:     "@need-update",
-		`path "jwt/unwrap/acme/x" { capabilities = ["update"] }`: "@nothing-is-served",
+		`path "jwt/unwrap/acme" { capabilities = ["read"] }`:     "need update",
+		`path "jwt/unwrap/acme/x" { capabilities = ["update"] }`: "nothing is served",
 	} {
 		p.must("sys/policies/acl/gateway", fields{"policy": policy}).warnedOf(warning)
 	}

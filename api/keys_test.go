@@ -97,9 +97,9 @@ func TestPublicKeysAreExported(t *testing.T) {
 		}
 	}
 	for path, want := range map[string]string{
-		"public-key/ed25519/1": "minimum decryption version", "public-key/ed25519/3": "@no-version-3", "public-key/ed25519/0": "invalid key version", "public-key/ed25519/x": "invalid key version",
-		"public-key/ed25519?format=jwk": "@invalid-format", "public-key/box": "@unknown-key-type-aes256-gcm96",
-		"signing-key/ed25519": "@private-keys", "encryption-key/box": "@private-keys", "hmac-key/ed25519": "@private-keys",
+		"public-key/ed25519/1": "minimum decryption version", "public-key/ed25519/3": "no version 3", "public-key/ed25519/0": "invalid key version", "public-key/ed25519/x": "invalid key version",
+		"public-key/ed25519?format=jwk": "invalid format", "public-key/box": "unknown key type aes256-gcm96 for export type public-key",
+		"signing-key/ed25519": "private keys", "encryption-key/box": "private keys", "hmac-key/ed25519": "private keys",
 	} {
 		if text, _ := ask(t, s, "GET", "transit/export/"+path, "", 400)["error"].(string); !says(t, text, want) {
 			t.Errorf("%s: %q, want %q", path, text, want)
@@ -118,12 +118,12 @@ func TestMinVersionValidation(t *testing.T) {
 	ask(t, s, "POST", key+"/config", `{"min_decryption_version":3,"min_encryption_version":3}`, 200)
 	ask(t, s, "POST", key+"/trim", `{"min_available_version":3}`, 200)
 	for _, n := range []string{"1", "2"} {
-		if text, _ := ask(t, s, "POST", key+"/config", `{"min_decryption_version":`+n+`}`, 400)["error"].(string); !says(t, text, "@at-least-3") {
+		if text, _ := ask(t, s, "POST", key+"/config", `{"min_decryption_version":`+n+`}`, 400)["error"].(string); !says(t, text, "at least 3") {
 			t.Error(text)
 		}
 	}
 	w := do(s, "POST", "/v1/"+key+"/config", rootToken, `{"min_decryption_version":0}`)
-	if got := warningsOf(t, w.Body); w.Code != 200 || len(got) != 1 || !says(t, got[0], "@taken-as-3") {
+	if got := warningsOf(t, w.Body); w.Code != 200 || len(got) != 1 || !says(t, got[0], "set to 3") {
 		t.Errorf("0: %s", w.Body)
 	}
 

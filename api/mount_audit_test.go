@@ -45,9 +45,9 @@ func TestAuditHashesOfFormerMounts(t *testing.T) {
 	}
 	runSteps(t, s, rootToken, []mountStep{
 		{"POST", "transit/keys/replaced", "", 200, ""},
-		{"POST", "sys/audit-hash", `{"key":"replaced","input":"aGk="}`, 400, "bad_request @name-the-mount"},
+		{"POST", "sys/audit-hash", `{"key":"replaced","input":"aGk="}`, 400, "bad_request | name the mount"},
 		{"POST", "replaced/keys/replaced", "", 200, ""},
-		{"POST", "sys/audit-hash", `{"key":"replaced/replaced","input":"aGk="}`, 200, "@2-mounts-at-this-path"},
+		{"POST", "sys/audit-hash", `{"key":"replaced/replaced","input":"aGk="}`, 200, "2 mounts at this path"},
 		{"POST", "sys/audit-hash", `{"key":"never/k","input":"aGk="}`, 404, ""},
 	}...)
 }

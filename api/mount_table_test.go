@@ -70,22 +70,22 @@ func TestEnablingMounts(t *testing.T) {
 		{"POST", "sys/mounts/auth/x", appRoleType, 400, "sys/auth/PATH"},
 		{"POST", "sys/auth/token/x", appRoleType, 400, "reserved"},
 		{"POST", "sys/auth/auth/x", appRoleType, 400, "reserved"},
-		{"POST", "sys/mounts/a/-b", transitType, 400, "bad_path @invalid-name"},
-		{"POST", "sys/mounts/" + strings.Repeat("long/", 40) + "x", transitType, 400, "bad_request @at-most-200"},
-		{"POST", "sys/mounts/sgt." + strings.Repeat("a", 43), transitType, 400, "bad_request @looks-like-a-token"},
-		{"POST", "sys/mounts/secret", `{"type":"kv"}`, 400, "unsupported type @only-transit-can-be-enabled"},
-		{"POST", "sys/mounts/x", "", 400, "bad_request type @type-must-be-specified"},
-		{"POST", "sys/auth/userpass", `{"type":"userpass"}`, 400, "unsupported type @only-approle-cert-jwt-kubernetes"},
-		{"POST", "none/eu/sign/k", hi, 404, "unsupported_path @no-engine-mounted-at-none-eu"},
-		{"POST", "auth/kubernetes/login", `{}`, 404, "unsupported_path @no-auth-method-enabled-at-auth-kubernetes"},
+		{"POST", "sys/mounts/a/-b", transitType, 400, "bad_path | invalid name"},
+		{"POST", "sys/mounts/" + strings.Repeat("long/", 40) + "x", transitType, 400, "bad_request | at most 200"},
+		{"POST", "sys/mounts/sgt." + strings.Repeat("a", 43), transitType, 400, "bad_request | looks like a token"},
+		{"POST", "sys/mounts/secret", `{"type":"kv"}`, 400, "unsupported type | only transit can be enabled"},
+		{"POST", "sys/mounts/x", "", 400, "bad_request type | type must be specified"},
+		{"POST", "sys/auth/userpass", `{"type":"userpass"}`, 400, "unsupported type | only approle, cert, jwt, kubernetes or oidc can be enabled"},
+		{"POST", "none/eu/sign/k", hi, 404, "unsupported_path | no engine is mounted at none/eu/"},
+		{"POST", "auth/kubernetes/login", `{}`, 404, "unsupported_path | no auth method is enabled at auth/kubernetes/"},
 		{"GET", "sys/mounts/none/eu", "", 404, "No secret engine mount at none/eu/"},
 		{"GET", "sys/auth/none/tune", "", 404, "No auth engine at none/"},
-		{"DELETE", "sys/mounts/jwt", "", 400, "unsupported @cannot-be-disabled"},
-		{"DELETE", "sys/mounts/sys", "", 400, "unsupported @cannot-be-disabled"},
-		{"DELETE", "sys/auth/token", "", 400, "unsupported @cannot-be-disabled"},
-		{"DELETE", "sys/audit/file", "", 400, "unsupported @cannot-be-disabled"},
+		{"DELETE", "sys/mounts/jwt", "", 400, "unsupported | cannot be disabled"},
+		{"DELETE", "sys/mounts/sys", "", 400, "unsupported | cannot be disabled"},
+		{"DELETE", "sys/auth/token", "", 400, "unsupported | cannot be disabled"},
+		{"DELETE", "sys/audit/file", "", 400, "unsupported | cannot be disabled"},
 		{"DELETE", "sys/mounts/auth/approle", "", 400, "sys/auth/PATH"},
-		{"DELETE", "sys/auth/approle?grace=1h", "", 400, "bad_request @no-grace-period"},
+		{"DELETE", "sys/auth/approle?grace=1h", "", 400, "bad_request | no grace period"},
 		{"DELETE", "sys/auth/jwt", "", 204, ""},
 	}...)
 }
@@ -94,21 +94,21 @@ func TestTuningMounts(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	runSteps(t, s, rootToken, []mountStep{
-		{"POST", "sys/mounts/a/b", `{"type":"transit","seal_wrap":true,"options":{"convergent_encryption":"false"},"config":{"max_lease_ttl":"2h"}}`, 200, "@no-effect-seal-wrap-options"},
+		{"POST", "sys/mounts/a/b", `{"type":"transit","seal_wrap":true,"options":{"convergent_encryption":"false"},"config":{"max_lease_ttl":"2h"}}`, 200, "have no effect: seal_wrap, options"},
 		{"POST", "sys/mounts/a/b/tune", `{"options":null,"default_lease_ttl":"1h","max_lease_ttl":"","force_no_cache":false,"audit_non_hmac_request_keys":[""]}`, 204, ""},
 		{"GET", "sys/mounts/a/b", "", 200, `"config":{"default_lease_ttl":3600,"max_lease_ttl":7200,"force_no_cache":false},"options":{"convergent_encryption":"false"},"local":false,"seal_wrap":true`},
-		{"POST", "sys/mounts/a/b/tune", `{"allowed_response_headers":["X"],"listing_visibility":"unauth"}`, 200, "@have-no-effect"},
+		{"POST", "sys/mounts/a/b/tune", `{"allowed_response_headers":["X"],"listing_visibility":"unauth"}`, 200, "have no effect"},
 		{"GET", "sys/mounts/a/b/tune", "", 200, `"listing_visibility":"unauth","allowed_response_headers":["X"]`},
-		{"POST", "sys/mounts/a/b/tune", `{"default_lease_ttl":"3h"}`, 400, "bad_request @cannot-be-greater"},
+		{"POST", "sys/mounts/a/b/tune", `{"default_lease_ttl":"3h"}`, 400, "bad_request | cannot be greater"},
 		{"POST", "sys/mounts/a/b/tune", `{"max_lease_ttl":"system"}`, 204, ""},
 		{"GET", "sys/mounts/a/b", "", 200, `"max_lease_ttl":0`},
-		{"POST", "sys/mounts/a/b/tune", `{"max_lease_ttl":"1500ms"}`, 400, "bad_request @whole-seconds"},
-		{"POST", "sys/mounts/a/b/tune", `{"listing_visibility":"all"}`, 400, "bad_request @hidden-or-unauth"},
-		{"POST", "sys/mounts/a/b/tune", `{"token_type":"batch"}`, 400, "bad_request @only-for-auth-methods-with-login"},
-		{"POST", "sys/auth/approle/tune", `{"token_type":"other"}`, 400, "bad_request @must-be-default-service"},
-		{"POST", "sys/mounts/a/b/tune", `{"description":"` + strings.Repeat("x ", 600) + `"}`, 400, "bad_request description @at-most-1024"},
-		{"POST", "sys/mounts/a/b/tune", `{"options":{"a":"` + strings.Repeat("x ", 3000) + `"}}`, 400, "bad_request @at-most-4096"},
-		{"POST", "sys/mounts/sys/tune", `{"description":"x"}`, 400, "unsupported @cannot-be-tuned"},
+		{"POST", "sys/mounts/a/b/tune", `{"max_lease_ttl":"1500ms"}`, 400, "bad_request | whole seconds"},
+		{"POST", "sys/mounts/a/b/tune", `{"listing_visibility":"all"}`, 400, "bad_request | hidden or unauth"},
+		{"POST", "sys/mounts/a/b/tune", `{"token_type":"batch"}`, 400, "bad_request | only for auth methods with a login"},
+		{"POST", "sys/auth/approle/tune", `{"token_type":"other"}`, 400, "bad_request | must be default-service"},
+		{"POST", "sys/mounts/a/b/tune", `{"description":"` + strings.Repeat("x ", 600) + `"}`, 400, "bad_request description | at most 1024"},
+		{"POST", "sys/mounts/a/b/tune", `{"options":{"a":"` + strings.Repeat("x ", 3000) + `"}}`, 400, "bad_request | at most 4096"},
+		{"POST", "sys/mounts/sys/tune", `{"description":"x"}`, 400, "unsupported | cannot be tuned"},
 		{"POST", "sys/auth/none/tune", `{}`, 404, "No auth engine at none/"},
 
 		{"POST", "sys/mounts/auth/token/tune", `{"default_lease_ttl":"1h","max_lease_ttl":"8760h"}`, 204, ""},
@@ -118,14 +118,14 @@ func TestTuningMounts(t *testing.T) {
 	}...)
 	admin := tokenForRules(t, s, "admin", `path "sys/*" { capabilities = ["read", "update", "delete"] }`)
 	runSteps(t, s, admin, []mountStep{
-		{"POST", "sys/auth/ci", appRoleType, 403, "permission_denied @needs-sudo"},
+		{"POST", "sys/auth/ci", appRoleType, 403, "permission_denied | needs sudo"},
 		{"POST", "sys/auth/approle", appRoleType, 400, "already in use"},
-		{"DELETE", "sys/auth/approle", "", 403, "permission_denied @needs-sudo"},
-		{"POST", "sys/auth/approle/tune", `{"max_lease_ttl":"1h"}`, 403, "permission_denied @needs-sudo"},
+		{"DELETE", "sys/auth/approle", "", 403, "permission_denied | needs sudo"},
+		{"POST", "sys/auth/approle/tune", `{"max_lease_ttl":"1h"}`, 403, "permission_denied | needs sudo"},
 		{"POST", "sys/auth/approle/tune", `{"max_lease_ttl":"768h"}`, 204, ""},
 		{"POST", "sys/mounts/auth/approle/tune", `{"max_lease_ttl":"1h"}`, 204, ""},
 		{"POST", "sys/remount", `{"from":"a/b","to":"c"}`, 403, "permission denied"},
-		{"DELETE", "sys/mounts/a/b?grace=1h", "", 403, "permission_denied @needs-sudo"},
+		{"DELETE", "sys/mounts/a/b?grace=1h", "", 403, "permission_denied | needs sudo"},
 		{"DELETE", "sys/deleted-mounts/x", "", 403, "permission denied"},
 		{"POST", "sys/deleted-mounts/x/undelete", "", 403, "permission denied"},
 	}...)
@@ -150,11 +150,11 @@ func TestMountsAreSeparate(t *testing.T) {
 		{"POST", "sys/quotas/rate-limit/q", `{"path":"sops/","rate":100}`, 204, ""},
 		{"POST", "sys/remount", `{"from":"sops/","to":"transit/eu"}`, 400, "already in use"},
 		{"POST", "sys/remount", `{"from":"sops","to":"sops"}`, 400, "already in use"},
-		{"POST", "sys/remount", `{"from":"sops","to":"auth/sops"}`, 400, "bad_request @cannot-remount-between"},
+		{"POST", "sys/remount", `{"from":"sops","to":"auth/sops"}`, 400, "bad_request | cannot remount between"},
 		{"POST", "sys/remount", `{"from":"none","to":"x"}`, 400, "no matching mount"},
-		{"POST", "sys/remount", `{"from":"sops"}`, 400, "bad_request @must-be-specified"},
-		{"POST", "sys/remount", `{"from":"sops","to":"a/../b"}`, 400, "bad_request @each-part"},
-		{"POST", "sys/remount", `{"from":"auth/token","to":"auth/x"}`, 400, "unsupported @cannot-be-disabled-or-moved"},
+		{"POST", "sys/remount", `{"from":"sops"}`, 400, "bad_request | must be specified"},
+		{"POST", "sys/remount", `{"from":"sops","to":"a/../b"}`, 400, "bad_request | each part"},
+		{"POST", "sys/remount", `{"from":"auth/token","to":"auth/x"}`, 400, "unsupported | cannot be disabled or moved"},
 		{"GET", "sys/remount/status/none", "", 404, ""},
 	}...)
 	id := ask(t, s, "POST", "sys/remount", `{"from":"sops/","to":"team/a"}`, 200)["migration_id"]
@@ -169,7 +169,7 @@ func TestMountsAreSeparate(t *testing.T) {
 		{"GET", "sys/audit/search?key=transit/eu/k&outcome=refused", "", 200, `transit/eu/decrypt/k`},
 		{"GET", "sys/audit/search?key=transit/eu/k&outcome=ok&operation=transit/decrypt", "", 200, `"records":[]`},
 		{"GET", "sys/audit/inventory", "", 200, `"former_name":"sops/k"`},
-		{"POST", "sys/audit-hash", `{"key":"k","input":"aGk="}`, 400, "bad_request @name-the-mount"},
+		{"POST", "sys/audit-hash", `{"key":"k","input":"aGk="}`, 400, "bad_request | name the mount"},
 		{"POST", "sys/audit-hash", `{"key":"k","mount":"team/a","input":"aGk="}`, 200, "hmac-sha256"},
 	}...)
 }
@@ -195,11 +195,11 @@ func TestDeletedMountGivesBackNothing(t *testing.T) {
 
 			{"POST", "sys/mounts/" + mount, transitType, 204, ""},
 			{"LIST", mount + "/keys?deleted=true", "", 404, ""},
-			{"POST", mount + "/keys/k/undelete", "", 400, "key_not_found @not-found"},
+			{"POST", mount + "/keys/k/undelete", "", 400, "key_not_found | not found"},
 			{"POST", mount + "/keys/k", "", 200, `"latest_version":1`},
 			{"POST", mount + "/decrypt/k", sealed, 400, "invalid ciphertext"},
 
-			{"POST", "sys/deleted-mounts/" + accessor + "/undelete", "", 400, "bad_request @give-the-mount-another-path"},
+			{"POST", "sys/deleted-mounts/" + accessor + "/undelete", "", 400, "bad_request | give the mount another path"},
 			{"POST", "sys/deleted-mounts/" + accessor + "/undelete", `{"path":"auth/x"}`, 400, "reserved"},
 			{"POST", "sys/deleted-mounts/" + accessor + "/undelete", `{"path":"back"}`, 204, ""},
 			{"POST", "back/decrypt/k", sealed, 200, "aGk="},
@@ -208,7 +208,7 @@ func TestDeletedMountGivesBackNothing(t *testing.T) {
 			{"DELETE", "sys/mounts/back", "", 204, ""},
 			{"DELETE", "sys/mounts/back?grace=0", "", 400, "sys/deleted-mounts/" + accessor},
 			{"DELETE", "sys/deleted-mounts/" + accessor, "", 204, ""},
-			{"POST", "sys/deleted-mounts/" + accessor + "/undelete", "", 404, "not_found @no-deleted-mount"},
+			{"POST", "sys/deleted-mounts/" + accessor + "/undelete", "", 404, "not_found | no deleted mount"},
 			{"DELETE", "sys/mounts/" + mount + "?grace=0", "", 204, ""},
 			{"GET", "sys/deleted-mounts", "", 200, `"mounts":[]`},
 		}...)
@@ -216,8 +216,8 @@ func TestDeletedMountGivesBackNothing(t *testing.T) {
 	runSteps(t, s, rootToken, []mountStep{
 		{"POST", "jwt/issuers/i", `{"issuer":"https://i.example"}`, 200, ""}, // transit/ is always there
 		{"POST", "sys/mounts/transit", transitType, 204, ""},
-		{"DELETE", "sys/mounts/transit", "", 400, "unsupported @keys-of-jwt-issuers"},
-		{"POST", "sys/remount", `{"from":"transit","to":"x"}`, 400, "unsupported @keys-of-jwt-issuers"},
+		{"DELETE", "sys/mounts/transit", "", 400, "unsupported | keys of JWT issuers"},
+		{"POST", "sys/remount", `{"from":"transit","to":"x"}`, 400, "unsupported | keys of JWT issuers"},
 	}...)
 }
 
@@ -270,7 +270,7 @@ func TestAppRoleOnAnyPath(t *testing.T) {
 	if ci.LeaseDuration != 600 || ci.Metadata["role_name"] != "web" {
 		t.Errorf("login: %+v", ci)
 	}
-	runSteps(t, s, "", mountStep{"POST", "auth/approle/login", logins["team/ci"], 400, "invalid_credentials @invalid-role"}, mountStep{"POST", "auth/team/ci/login", logins["approle"], 400, "invalid_credentials @invalid-role"})
+	runSteps(t, s, "", mountStep{"POST", "auth/approle/login", logins["team/ci"], 400, "invalid_credentials | invalid role"}, mountStep{"POST", "auth/team/ci/login", logins["approle"], 400, "invalid_credentials | invalid role"})
 	runSteps(t, s, ci.ClientToken.Reveal(),
 		mountStep{"GET", "auth/token/lookup-self", "", 200, `"path":"auth/team/ci/login"`},
 		mountStep{"POST", "auth/token/renew-self", `{"increment":"5h"}`, 200, "exceeded the effective max_ttl"})
@@ -279,9 +279,9 @@ func TestAppRoleOnAnyPath(t *testing.T) {
 		{"LIST", "auth/approle/role", "", 200, `["web"]`},
 		{"GET", "identity/applications/shop", "", 200, `["team/ci/web","web"]`},
 		{"POST", "auth/approle/role/web/role-id", `{"role_id":"taken"}`, 204, ""},
-		{"POST", "auth/team/ci/role/web/role-id", `{"role_id":"taken"}`, 400, "bad_request role_id @unique-across-mounts"},
-		{"POST", "auth/team/ci/role/web", `{"token_period":"2h"}`, 400, "bad_request token_period @at-most-1h"},
-		{"POST", "auth/none/role/web", "", 404, "unsupported_path @no-auth-method"},
+		{"POST", "auth/team/ci/role/web/role-id", `{"role_id":"taken"}`, 400, "bad_request role_id | unique across mounts"},
+		{"POST", "auth/team/ci/role/web", `{"token_period":"2h"}`, 400, "bad_request token_period | at most 1h"},
+		{"POST", "auth/none/role/web", "", 404, "unsupported_path | no auth method"},
 		{"DELETE", "auth/approle/role/web", "", 204, ""},
 	}...)
 	runSteps(t, s, ci.ClientToken.Reveal(), mountStep{"POST", "auth/token/renew-self", "", 200, ""}) // it was another mount's role
@@ -294,10 +294,10 @@ func TestAppRoleOnAnyPath(t *testing.T) {
 	alive(builtIn, 200)
 	runSteps(t, s, rootToken, []mountStep{
 		{"POST", "sys/auth/ci", appRoleType, 204, ""},
-		{"POST", "auth/ci/login", logins["team/ci"], 400, "invalid_credentials @invalid-role"},
+		{"POST", "auth/ci/login", logins["team/ci"], 400, "invalid_credentials | invalid role"},
 		{"LIST", "auth/ci/role", "", 404, ""},
 		{"DELETE", "sys/auth/approle", "", 204, ""},
-		{"POST", "auth/approle/role/web", "", 404, "unsupported_path @no-auth-method"},
+		{"POST", "auth/approle/role/web", "", 404, "unsupported_path | no auth method"},
 		{"POST", "sys/auth/approle", appRoleType, 204, ""},
 		{"POST", "auth/approle/role/web", "", 204, ""},
 	}...)
@@ -313,7 +313,7 @@ func TestBatchTokensOfAnAuthMethod(t *testing.T) {
 	}
 	runSteps(t, s, "", []mountStep{
 		{"POST", "auth/ci/login", `{"role_id":"service"}`, 200, `"token_type":"service"`},
-		{"POST", "auth/ci/login", `{"role_id":"counted"}`, 400, "bad_request @cannot-count"},
+		{"POST", "auth/ci/login", `{"role_id":"counted"}`, 400, "bad_request | don't support"},
 	}...)
 	endedBy := func(mount string, steps ...mountStep) {
 		t.Helper()

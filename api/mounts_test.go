@@ -186,9 +186,9 @@ func TestFormsAreReadOnVaultsPaths(t *testing.T) {
 		{"transit/sign/k", form, `{"input":"aGk="}`, 200, `"signature"`},
 		{"transit/sign/k", form, "input=aGk%3D&pre_hashed=true", 200, "[pre_hashed]"},
 		{"auth/token/create", form, "policies=a&policies=b", 200, `"token_policies":["a","b","default"]`},
-		{"transit/sign/k", form, "input=%zz", 400, "bad_request @body-not-form"},
-		{"transit/sign/k", "text/plain", "input=aGk=", 400, "invalid_json @not-a-json-object"},
-		{"sys/policies/check", form, "path=x", 400, "invalid_json @not-a-json-object"}, // routes that Vault does not have accept only JSON
+		{"transit/sign/k", form, "input=%zz", 400, "bad_request | the body is not a form"},
+		{"transit/sign/k", "text/plain", "input=aGk=", 400, "invalid_json | not a JSON object"},
+		{"sys/policies/check", form, "path=x", 400, "invalid_json | not a JSON object"}, // routes that Vault does not have accept only JSON
 	} {
 		if w := post(c.path, c.contentType, c.body); w.Code != c.status || !says(t, w.Body.String(), c.want) {
 			t.Errorf("%s %q: %d %s", c.path, c.body, w.Code, w.Body)

@@ -91,7 +91,7 @@ func TestRewrapWarnsOfItemsThatItsStatusHides(t *testing.T) {
 	ask(t, s, "POST", "transit/keys/k", "", 200)
 	good := fmt.Sprintf(`{"ciphertext":%q}`, ask(t, s, "POST", "transit/encrypt/k", `{"plaintext":"aGk="}`, 200)["ciphertext"])
 	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[`+good+`]}`), 200, `"warnings":null`)
-	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[`+good+`,{}]}`), 200, "@some-items-were-not-rewrapped")
+	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[`+good+`,{}]}`), 200, "some items were not rewrapped")
 	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[{}],"partial_failure_response_code":400}`), 400, `"warnings":null`)
 }
 
@@ -105,7 +105,7 @@ func TestRevokingAnAccessorThatIsGone(t *testing.T) {
 		wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(damaged)), 400, "invalid accessor")
 	}
 	wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(accessor)), 204, "")
-	wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(accessor)), 200, "@nothing-was-revoked")
+	wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(accessor)), 200, "nothing was revoked")
 	wantReply(t, do(s, "POST", "/v1/"+path, createdToken(t, s, `{"policies":"default"}`), body(accessor)), 403, "permission_denied")
 	console := openTestSession(t, s, rootToken)
 	console.body = body(accessor)
@@ -119,14 +119,14 @@ func TestDefaultsOfVaultsClientsGetNoWarning(t *testing.T) {
 	ask(t, s, "POST", "auth/token/roles/r", `{"renewable":false,"token_type":"batch","orphan":true,"allowed_policies":"default"}`, 204)
 	const path = "/v1/auth/token/create/r"
 	wantReply(t, do(s, "POST", path, rootToken, `{"ttl":"0s","display_name":"","num_uses":0,"renewable":true,"type":"service"}`), 200, `"warnings":null`)
-	wantReply(t, do(s, "POST", path, rootToken, `{"renewable":true}`), 200, "@renewable-is-ignored")
-	wantReply(t, do(s, "POST", path, rootToken, `{"type":"service"}`), 200, "@type-is-ignored")
+	wantReply(t, do(s, "POST", path, rootToken, `{"renewable":true}`), 200, "renewable is ignored")
+	wantReply(t, do(s, "POST", path, rootToken, `{"type":"service"}`), 200, "type is ignored")
 }
 
 func TestRevokingAnyTextAtADevelopmentNodeKeepsItsStatus(t *testing.T) {
 	t.Parallel()
 	w := do(newServer(t), "POST", "/v1/auth/token/revoke", rootToken, `{"token":"made-up"}`)
-	if w.Code != 204 || !says(t, w.Header().Get(wire.HeaderWarning), "@nothing-was-revoked") {
+	if w.Code != 204 || !says(t, w.Header().Get(wire.HeaderWarning), "nothing was revoked") {
 		t.Errorf("%d %v", w.Code, w.Header())
 	}
 }

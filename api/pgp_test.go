@@ -104,10 +104,10 @@ func TestInitRefusesBadPGPKeys(t *testing.T) {
 	t.Parallel()
 	s, key := newUninitializedServer(t, t.TempDir()), `"`+newPGPHolder(t).public+`"`
 	for _, c := range []struct{ fields, want string }{
-		{`"pgp_keys":[KEY]`, "bad_request @one-key-for-each-share"},
-		{`"pgp_keys":[KEY,"keybase:bob"]`, "bad_request @pgp-key-2"},
+		{`"pgp_keys":[KEY]`, "bad_request | one key for each share"},
+		{`"pgp_keys":[KEY,"keybase:bob"]`, "bad_request | PGP key 2"},
 		{`"pgp_keys":[KEY,KEY],"root_token_pgp_key":"x"`, "root_token_pgp_key"},
-		{`"recovery_pgp_keys":[KEY,KEY]`, "bad_request @recovery-pgp-keys-with-second"},
+		{`"recovery_pgp_keys":[KEY,KEY]`, "bad_request | recovery_pgp_keys with the second"},
 		{`"pgp_keys":["",""]`, ""}, // from two failed exports
 	} {
 		wantReply(t, do(s, "PUT", "/v1/sys/init", "", `{"secret_shares":2,"secret_threshold":2,`+strings.ReplaceAll(c.fields, "KEY", key)+`}`), 400, c.want)

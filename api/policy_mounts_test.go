@@ -13,7 +13,7 @@ func TestPolicyCheckTellsOfMountsOnlyThoseWhoMayListThem(t *testing.T) {
 	plain := w.want(200, "", "POST auth/token/create", rootToken, "", `{"policies":["default"]}`).Auth["client_token"].(string)
 	for _, rule := range []string{"payx*", "payroll/sing/web", "auth/payx*", "auth/payroll/rol/web"} {
 		body := fmt.Sprintf(`{"policy":"path \"%s\" { capabilities = [\"read\"] }"}`, rule)
-		w.want(200, "@does-nothing", "POST sys/policies/check", rootToken, "", body)
+		w.want(200, "does nothing", "POST sys/policies/check", rootToken, "", body)
 		if r := w.want(200, "", "POST sys/policies/check", plain, "", body); strings.Contains(r.body, "does nothing") {
 			t.Errorf("%s: %s", rule, r.body)
 		}

@@ -22,7 +22,7 @@ func TestListedProxyIsNeverAtTheNode(t *testing.T) {
 	}
 
 	s.Config.Proxies.Authorized = Networks{netip.MustParsePrefix("127.0.0.0/8")}
-	wantReply(t, do(s, "GET", rootAttempt, "", ""), 403, "invalid_token @never-counts-as-nodes-own")
+	wantReply(t, do(s, "GET", rootAttempt, "", ""), 403, "invalid_token | doesn't count as local")
 	wantReply(t, do(s, "GET", rootAttempt, rootToken, ""), 200, "")
 }
 

@@ -104,7 +104,7 @@ func TestPerAddressRateLimit(t *testing.T) {
 			w := httptest.NewRecorder()
 			s.ServeHTTP(w, r)
 			after := w.Header().Get("Retry-After")
-			if w.Code != 429 || !strings.Contains(w.Body.String(), `"code":"rate_limited"`) || !says(t, w.Body.String(), "rate_limited @rate-limit-tight-room-again") {
+			if w.Code != 429 || !strings.Contains(w.Body.String(), `"code":"rate_limited"`) || !says(t, w.Body.String(), "rate_limited | the rate limit tight allows another request in ") {
 				t.Errorf("%v with %q: %d %s", c, token, w.Code, w.Body)
 			}
 			if !isRemainder(after, time.Hour, began) {

@@ -31,7 +31,7 @@ func TestRestoreNamesUndeleteAsTheRemedy(t *testing.T) {
 	}
 	for _, query := range []string{"?dry_run=true", ""} {
 		got := do(s, "POST", snapshot+query, rootToken, backup).Body.String()
-		for _, want := range []string{"@keys-web-use-key-undelete", "@issuers-acme-use-issuer-undelete", "engines: eu/ (transit_"} {
+		for _, want := range []string{"keys: web; use 'signet key undelete'", "issuers: acme; use 'signet issuer undelete'", "engines: eu/ (transit_"} {
 			if !says(t, got, want) {
 				t.Errorf("restore%s does not say %q: %s", query, want, got)
 			}
@@ -76,7 +76,7 @@ func TestMovesAndUndeletesWarnOfWhatStaysBehind(t *testing.T) {
 	ask(t, s, "DELETE", "eu/keys/earlier", "", 204)
 	ask(t, s, "DELETE", "sys/mounts/eu", "", 204)
 	ask(t, s, "POST", "sys/mounts/eu", transitType, 204)
-	if said := wantLimits(undelete, `{"path":"back"}`, 204, "own", "sign"); !says(t, said, "@stay-deleted-1-such-as-earlier") {
+	if said := wantLimits(undelete, `{"path":"back"}`, 204, "own", "sign"); !says(t, said, "stay deleted (1, such as earlier") {
 		t.Error(said)
 	}
 }

@@ -81,13 +81,13 @@ func TestTypeOfTheMountChoosesTheRoutes(t *testing.T) {
 		{"POST", "auth/team/lobby/login", asGuest, 200, `"client_token":"sgt.`},
 		{"POST", "auth/approle/guests/login", asGuest, 200, `"client_token":"sgt.`},
 		{"POST", "sys/policies/check", `{"policy":"path \"auth/team/lobby/config\" { capabilities = [\"read\"] }"}`, 200, `"warnings":null`},
-		{"POST", "sys/policies/check", `{"policy":"path \"auth/team/lobby/tidy/*\" { capabilities = [\"read\"] }"}`, 200, "@nothing-is-served"},
+		{"POST", "sys/policies/check", `{"policy":"path \"auth/team/lobby/tidy/*\" { capabilities = [\"read\"] }"}`, 200, "nothing is served"},
 
 		{"POST", "sys/remount", `{"from":"auth/team/lobby","to":"auth/hall"}`, 200, ""},
-		{"POST", "auth/team/lobby/login", asGuest, 404, "unsupported_path @no-auth-method-enabled-at-auth"},
+		{"POST", "auth/team/lobby/login", asGuest, 404, "unsupported_path | no auth method is enabled at auth/team/lobby/"},
 		{"POST", "auth/hall/login", asGuest, 200, `"client_token":"sgt.`},
 		{"DELETE", "sys/auth/hall", "", 204, ""},
-		{"POST", "auth/hall/login", asGuest, 404, "unsupported_path @no-auth-method-enabled-at-auth-hall"},
+		{"POST", "auth/hall/login", asGuest, 404, "unsupported_path | no auth method is enabled at auth/hall/"},
 		{"POST", "sys/auth/hall", appRoleType, 204, ""},
 		{"POST", "auth/hall/login", asGuest, 400, "invalid_credentials"},
 	}...)

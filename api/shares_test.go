@@ -64,7 +64,7 @@ func TestRecordsOfRefusedCoalescingAreThrottled(t *testing.T) {
 	token := p.must("auth/token/create", fields{"policies": []string{"default"}}).text("auth.client_token")
 	p.must("sys/quotas/rate-limit/q", fields{"path": "transit", "per": "token", "rate": 1, "interval": "24h"})
 	a := p.send("POST", "/v1/transit/sign/k", inputs(2), wire.HeaderToken, token, wire.HeaderCoalesce, wire.CoalesceBatch)
-	if r := a.refused(400, wire.BadRequest, "@nothing-was-counted").record(); r.Seq != 0 || r.Accessor == "" { // a throttled record is numbered later
+	if r := a.refused(400, wire.BadRequest, "nothing was counted").record(); r.Seq != 0 || r.Accessor == "" { // a throttled record is numbered later
 		t.Errorf("the record is not throttled, or lacks the token: %+v", r)
 	}
 }
@@ -74,7 +74,7 @@ func TestALimitCanCountItems(t *testing.T) {
 	for _, per := range []string{"source", "token"} {
 		w.want(204, "", "PUT sys/quotas/rate-limit/q", rootToken, "", `{"rate":12,"interval":"24h","path":"transit","count_items":true,"per":"`+per+`"}`)
 		w.want(200, `"count_items":true`, "GET sys/quotas/rate-limit/q", rootToken, "", "")
-		w.want(400, "bad_request @13-items-and-rate-limit-q", "POST transit/sign/k", rootToken, "", inputs(13)) // counts once
+		w.want(400, "bad_request | has 13 items, but the rate limit q allows at most 12", "POST transit/sign/k", rootToken, "", inputs(13)) // counts once
 		w.want(200, "", "POST transit/sign/k", rootToken, "", inputs(4))
 		w.want(200, "", "POST transit/hmac/k", rootToken, "", inputs(3))
 		refused := from(w.s, loopback, "POST", "/v1/transit/sign/k", inputs(5), wire.HeaderToken, rootToken) // counts once, which leaves 3
@@ -127,7 +127,7 @@ func TestRoomForWrappedResponses(t *testing.T) {
 	w.want(403, "", revoke, admin, "", "")
 	other := w.wrapped()
 	w.want(204, "", revoke, rootToken, "", "")
-	w.want(200, "@no-owner-with-this-id", revoke, rootToken, "", "")
+	w.want(200, "no owner with this ID", revoke, rootToken, "", "")
 	w.want(400, invalidWrapping, unwrapRequest, kept.Info.Token, "", "")
 	w.want(200, "", unwrapRequest, other.Info.Token, "", "")
 }

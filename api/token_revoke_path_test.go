@@ -76,14 +76,14 @@ func TestRevokingByPathSaysWhatItDid(t *testing.T) {
 	caller := w.issue("auth/approle/login", "", loginBody(w.credentials("auth/approle", "web", `{"token_policies":"incident"}`)))
 	w.want(403, "", revoke+"auth/approle/login", w.token(rootToken, `{"policies":"plain"}`), "", "")
 	w.want(403, "", revoke+"auth/token/create", caller, "", "")
-	w.want(200, "@token-of-request-revoked-too", revoke+"auth/approle/login", caller, "", "")
+	w.want(200, "the token that you used for this request was revoked too", revoke+"auth/approle/login", caller, "", "")
 	w.want(200, `\"tokens\":\"1\"`, "GET sys/audit/search?operation=auth/token/revoke-prefix", rootToken, "", "")
-	w.want(200, "@no-service-token-of-path-left", revoke+"auth/approle/login", rootToken, "", "")
-	w.want(200, "@batch-tokens-created-at-path-stay-valid", revoke+"auth/token/create/ci", rootToken, "", "")
-	w.want(200, "@no-auth-method-is-enabled", revoke+"auth/aprole/login", rootToken, "", "")
+	w.want(200, "no service tokens to revoke", revoke+"auth/approle/login", rootToken, "", "")
+	w.want(200, "batch tokens that were created at this path stay valid", revoke+"auth/token/create/ci", rootToken, "", "")
+	w.want(200, "no auth method is enabled", revoke+"auth/aprole/login", rootToken, "", "")
 	for _, path := range []string{"approle/login", "auth/approle/role/web", "auth/approle/log", "auth/token/creat", "transit"} {
 		w.want(400, "auth/MOUNT/login", revoke+path, rootToken, "", "")
 	}
-	w.want(400, "bad_request @come-from-the-shares", revoke+"auth/token/root", rootToken, "", "")
-	w.want(400, "bad_request @looks-like-a-token", revoke+caller, rootToken, "", "")
+	w.want(400, "bad_request | from init or generate-root", revoke+"auth/token/root", rootToken, "", "")
+	w.want(400, "bad_request | looks like a token", revoke+caller, rootToken, "", "")
 }

@@ -13,7 +13,7 @@ func TestOversizedWriteNamesItsLargestField(t *testing.T) {
 	}
 	role := `{"role_type":"jwt","user_claim":"sub","bound_audiences":["signet"],"bound_subject":"` + strings.Repeat("x", 900_000) + `"}`
 	w := do(s, "POST", "/v1/auth/ci/role/deploy", rootToken, role)
-	if got := w.Body.String(); w.Code != 400 || !strings.Contains(got, "512 KiB") || !says(t, got, "bad_request @bound-subject-with-900002-bytes") {
+	if got := w.Body.String(); w.Code != 400 || !strings.Contains(got, "512 KiB") || !says(t, got, "bad_request | is 'bound_subject', with 900002 bytes") {
 		t.Errorf("got %d %.300s", w.Code, got)
 	}
 }

@@ -67,15 +67,15 @@ func TestSignRefusesClaimsThatItCannotRecord(t *testing.T) {
 		"aGk=", base64.StdEncoding.EncodeToString([]byte("e30.e30.e30")), unsignedJWT(`null`), unsignedJWT(`["sub"]`), unsignedJWT(`{"sub":"a","sub":"b"}`),
 		unsignedJWT(`{"sub":"a"} {}`), unsignedJWT(`{"sub":"` + strings.Repeat("x", 64<<10) + `"}`),
 	} {
-		c.says(400, "bad_request @input-must-jwt", "sign/k", `{"input":%q,"audit_claims":["sub"]}`, input)
+		c.says(400, "bad_request | the input must be a JWT", "sign/k", `{"input":%q,"audit_claims":["sub"]}`, input)
 	}
 	good := unsignedJWT(`{}`)
 	c.says(400, "missing input", "sign/k", `{"audit_claims":["sub"]}`)
-	c.says(400, "bad_request @cannot-be-used", "sign/k", `{"batch_input":[{"input":%q}],"audit_claims":["sub"]}`, good)
-	c.says(400, "bad_request @cannot-be-used", "sign/k", `{"input":%q,"prehashed":true,"audit_claims":["sub"]}`, good)
-	c.says(400, "bad_request @cannot-be-used", "sign/derived", `{"input":%q,"context":"YQ==","audit_claims":["sub"]}`, good)
-	c.says(400, "bad_request @at-most-8-names", "sign/k", `{"input":%q,"audit_claims":"a,b,c,d,e,f,g,h,i"}`, good)
-	c.says(400, "bad_request @at-most-8-names", "sign/k", `{"input":%q,"audit_claims":%q}`, good, strings.Repeat("x", 129))
+	c.says(400, "bad_request | cannot be used with", "sign/k", `{"batch_input":[{"input":%q}],"audit_claims":["sub"]}`, good)
+	c.says(400, "bad_request | cannot be used with", "sign/k", `{"input":%q,"prehashed":true,"audit_claims":["sub"]}`, good)
+	c.says(400, "bad_request | cannot be used with", "sign/derived", `{"input":%q,"context":"YQ==","audit_claims":["sub"]}`, good)
+	c.says(400, "bad_request | at most 8 names", "sign/k", `{"input":%q,"audit_claims":"a,b,c,d,e,f,g,h,i"}`, good)
+	c.says(400, "bad_request | at most 8 names", "sign/k", `{"input":%q,"audit_claims":%q}`, good, strings.Repeat("x", 129))
 }
 
 func TestVersionInfoHasTheTimeOfActivation(t *testing.T) {

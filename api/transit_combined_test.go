@@ -46,13 +46,13 @@ func TestConvergentAssociatedDataOverHTTP(t *testing.T) {
 		t.Errorf("a convergent key is not counted, and a rotation changes its ciphertexts: %d %s", w.Code, w.Body)
 	}
 	c.says(200, "vault:v1:", "encrypt/moved", with, "", "")
-	c.says(400, "key_type_unsupported @nonce-would-repeat", "encrypt/moved", with, "", "MQ==")
-	c.says(400, "key_type_unsupported @nonce-would-repeat", "datakey/wrapped/moved", with, "", "MQ==")
+	c.says(400, "key_type_unsupported | nonce would repeat", "encrypt/moved", with, "", "MQ==")
+	c.says(400, "key_type_unsupported | nonce would repeat", "datakey/wrapped/moved", with, "", "MQ==")
 	c.says(400, `"key_version":1,"reference":""},{"error":"an imported version`, "encrypt/moved",
 		`{"batch_input":[{"plaintext":"","context":"YQ=="},{"plaintext":"","context":"YQ==","associated_data":"MQ=="}]}`)
 	c.post("keys/moved/rotate", "{}")
 	sealed = c.post("encrypt/moved", with, "", "MQ==")["ciphertext"]
-	c.says(400, "key_type_unsupported @nonce-would-repeat", "rewrap/moved", `{"ciphertext":%q,"context":"YQ==","associated_data":"MQ==","key_version":1}`, sealed)
+	c.says(400, "key_type_unsupported | nonce would repeat", "rewrap/moved", `{"ciphertext":%q,"context":"YQ==","associated_data":"MQ==","key_version":1}`, sealed)
 }
 
 // While Vault and Signet both serve a key, only one of them may rotate it.
@@ -88,7 +88,7 @@ func TestCopiesAreNamedByThePolicyOfTheirMount(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := do(s, "POST", "/v1/transit/keys/of-transit/state", made.Auth.Token, `{"version":1,"state":"compromised"}`).Body.String()
-	if !says(t, got, "@too-version-1-of-key") {
+	if !says(t, got, "too: version 1 of the key of-open on the mount open, 1 that you don't have permission to read") {
 		t.Errorf("warned with %s", got)
 	}
 }
@@ -127,11 +127,11 @@ func TestMLDSAPublicKeysAndRestores(t *testing.T) {
 		private, public := "private-"+set, "public-"+set
 		c.says(200, `"type":"ml-dsa","parameter_set":"`+set, "restore/"+private, `{"backup":%q}`, backup)
 		text := ask(t, c.s, "GET", "transit/export/public-key/"+private+"?format=pem", "", 200)["keys"].(map[string]any)["1"]
-		c.says(400, "key_rejected @not-a-valid-public-key", "keys/"+public+"/import", `{"type":"ed25519","public_key":%q}`, text)
+		c.says(400, "key_rejected | not a valid public key", "keys/"+public+"/import", `{"type":"ed25519","public_key":%q}`, text)
 		c.says(200, `"public_only":true`, "keys/"+public+"/import", `{"type":"ml-dsa","parameter_set":%q,"public_key":%q}`, set, text)
 		const check = `{"input":"aGk=","signature":%q}`
 		c.says(200, `"valid":true`, "verify/"+public, check, c.post("sign/"+private, `{"input":"aGk="}`)["signature"])
-		c.says(400, "key_type_unsupported @only-a-public-key", "sign/"+public, `{"input":"aGk="}`)
+		c.says(400, "key_type_unsupported | only a public key", "sign/"+public, `{"input":"aGk="}`)
 		c.post("restore/"+public, `{"backup":%q,"force":true}`, backup)
 		c.says(200, `"valid":true`, "verify/"+private, check, c.post("sign/"+public, `{"input":"aGk="}`)["signature"])
 		c.says(200, `"type":"ml-dsa"`, "keys/"+private+"/csr", "{}")
@@ -159,7 +159,7 @@ func TestAPublicKeyIsBannedOnlyOnItsMount(t *testing.T) {
 	runSteps(t, s, rootToken, []mountStep{
 		{"POST", "other/keys/a/import", body, 200, ""},
 		{"POST", "other/keys/a/state", `{"version":1,"state":"compromised","reason":"a test"}`, 200, ""},
-		{"POST", "other/keys/b/import", body, 400, "bad_request @was-compromised"},
+		{"POST", "other/keys/b/import", body, 400, "bad_request | was marked as compromised"},
 		{"POST", "transit/keys/b/import", body, 200, ""},
 	}...)
 }
@@ -169,6 +169,6 @@ func TestRestoreTakesNoNameFromTheBody(t *testing.T) {
 	c := cipherCalls{t, newServer(t)}
 	key := base64.StdEncoding.EncodeToString([]byte("0123456789abcdef0123456789abcdef"))
 	backup := fmt.Sprintf(`{"policy":{"name":"old","type":0,"latest_version":1,"keys":{"1":{"key":%q,"hmac_key":%[1]q}}}}`, key)
-	c.says(400, "bad_request @belongs-in-the-path", "restore", `{"backup":%q,"name":"new"}`, backup)
+	c.says(400, "bad_request | put the name in the path", "restore", `{"backup":%q,"name":"new"}`, backup)
 	c.says(200, `"name":"new"`, "restore/new", `{"backup":%q,"name":"new"}`, backup)
 }

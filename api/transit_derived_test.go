@@ -46,8 +46,8 @@ func TestDerivedCiphersOverHTTP(t *testing.T) {
 				t.Errorf("%s: %v, then %v", name, first, again)
 			}
 			c.says(200, `"plaintext":"aGk="`, "decrypt/"+name, back, first, "YQ==")
-			c.says(400, "bad_ciphertext @another-context", "decrypt/"+name, back, first, "Yg==")
-			c.says(400, "bad_ciphertext @another-context", "rewrap/"+name, back, first, "Yg==")
+			c.says(400, "bad_ciphertext | context, and associated data", "decrypt/"+name, back, first, "Yg==")
+			c.says(400, "bad_ciphertext | context, and associated data", "rewrap/"+name, back, first, "Yg==")
 			c.post("keys/"+name+"/rotate", "{}")
 			moved := c.post("rewrap/"+name, back, first, "YQ==")
 			if moved["key_version"] != 2.0 || (moved["ciphertext"] == c.post("encrypt/"+name, hi, "YQ==")["ciphertext"]) != convergent {
@@ -65,7 +65,7 @@ func TestDerivedCiphersOverHTTP(t *testing.T) {
 		c.says(400, "missing 'context'", path+name, `{"plaintext":"aGk=","ciphertext":%q}`, sealed)
 		c.says(400, "base64-decode context", path+name, `{"plaintext":"aGk=","ciphertext":%q,"context":"!"}`, sealed)
 		const withNonce = `{"plaintext":"aGk=","ciphertext":%q,"context":"YQ==","nonce":%q}`
-		c.says(400, "unsupported @decode-nonce", path+name, withNonce, sealed, "!")
+		c.says(400, "unsupported | decode nonce", path+name, withNonce, sealed, "!")
 		if path == "decrypt/" {
 			c.says(200, "aGk=", path+name, withNonce, sealed, "AAAAAAAAAAAAAAAA")
 		} else {
@@ -77,7 +77,7 @@ func TestDerivedCiphersOverHTTP(t *testing.T) {
 
 	mac := c.post("hmac/"+name, `{"input":"aGk="}`)["hmac"].(string)
 	c.says(200, mac, "hmac/"+name, `{"input":"aGk=","context":"YQ=="}`)
-	c.says(200, "@ignored-context", "hmac/"+name, `{"input":"aGk=","context":"YQ=="}`)
+	c.says(200, "ignored context", "hmac/"+name, `{"input":"aGk=","context":"YQ=="}`)
 	c.says(200, `"valid":true`, "verify/"+name, `{"input":"aGk=","hmac":%q,"context":"Yg=="}`, mac)
 
 	if key := c.post("keys/plain", "{}"); key["derived"] != false || key["supports_derivation"] != true || key["kdf"] != nil || key["convergent_encryption"] != nil {
@@ -85,15 +85,15 @@ func TestDerivedCiphersOverHTTP(t *testing.T) {
 	}
 	c.says(200, "aGk=", "decrypt/plain", back, c.post("encrypt/plain", hi, "YQ==")["ciphertext"], "Yg==")
 	c.says(200, "derived=false", "keys/plain", `{"derived":true}`)
-	c.says(400, "bad_request convergent_encryption @requires-derivation", "keys/bad", `{"convergent_encryption":true}`)
-	c.says(400, "key_type_unsupported derived @keys-of-type-hmac", "keys/bad", `{"type":"hmac","derived":true}`)
-	c.says(400, "key_type_unsupported derived @keys-of-type-rsa-2048", "keys/bad", `{"type":"rsa-2048","derived":true}`)
-	c.says(400, "key_type_unsupported convergent_encryption @keys-of-type-ed25519", "keys/bad", `{"type":"ed25519","derived":true,"convergent_encryption":true}`)
+	c.says(400, "bad_request convergent_encryption | requires derivation", "keys/bad", `{"convergent_encryption":true}`)
+	c.says(400, "key_type_unsupported derived | keys of type hmac", "keys/bad", `{"type":"hmac","derived":true}`)
+	c.says(400, "key_type_unsupported derived | keys of type rsa-2048", "keys/bad", `{"type":"rsa-2048","derived":true}`)
+	c.says(400, "key_type_unsupported convergent_encryption | keys of type ed25519", "keys/bad", `{"type":"ed25519","derived":true,"convergent_encryption":true}`)
 
 	c.post("keys/nested", `{"derived":true}`)
 	ask(t, c.s, "POST", "jwt/issuers/acme", `{"issuer":"https://acme.example"}`, 200)
 	got := ask(t, c.s, "POST", "jwt/issuers/acme/profiles/p", `{"encrypt":{"transit_key":"nested","alg":"dir","enc":"A256GCM"}}`, 400)
-	if !says(t, got["error"].(string), "@is-derived") {
+	if !says(t, got["error"].(string), "is derived") {
 		t.Errorf("a profile with a derived key: %v", got)
 	}
 }
@@ -153,14 +153,14 @@ func TestRSAEncryptionOverHTTP(t *testing.T) {
 	c.post("keys/aes", "{}")
 	zeros := func(n int) string { return base64.StdEncoding.EncodeToString(make([]byte, n)) }
 	sealed := c.post("encrypt/rsa", `{"plaintext":%q,"padding_scheme":"oaep","context":"YQ=="}`, zeros(190))["ciphertext"]
-	c.says(400, "key_type_unsupported @more-than-190-bytes", "encrypt/rsa", `{"plaintext":%q}`, zeros(191))
+	c.says(400, "key_type_unsupported | more than 190 bytes", "encrypt/rsa", `{"plaintext":%q}`, zeros(191))
 	c.post("keys/rsa/rotate", "{}")
 	moved := c.post("rewrap/rsa", `{"ciphertext":%q,"decrypt_padding_scheme":"oaep","encrypt_padding_scheme":"oaep"}`, sealed)["ciphertext"].(string)
 	c.says(200, zeros(190), "decrypt/rsa", `{"ciphertext":%q}`, moved)
 	data := c.post("datakey/plaintext/rsa", `{"bits":512}`)
 	c.says(200, data["plaintext"].(string), "decrypt/rsa", `{"ciphertext":%q}`, data["ciphertext"])
 	for _, bad := range []string{strings.Replace(moved, ":v2:", ":v1:", 1), "vault:v1:" + zeros(256), "vault:v1:" + zeros(3)} {
-		c.says(400, "bad_ciphertext @another-key-mount-or-key-version", "decrypt/rsa", `{"ciphertext":%q}`, bad)
+		c.says(400, "bad_ciphertext | uses OAEP with SHA-256", "decrypt/rsa", `{"ciphertext":%q}`, bad)
 	}
 	for _, f := range [][2]string{
 		{"encrypt/", "padding_scheme"}, {"decrypt/", "padding_scheme"}, {"datakey/wrapped/", "padding_scheme"},
@@ -168,12 +168,12 @@ func TestRSAEncryptionOverHTTP(t *testing.T) {
 	} {
 		path, field := f[0], f[1]
 		const item = `{"plaintext":"aGk=","ciphertext":%q,%q:%q}`
-		c.says(400, "unsupported @pkcs1v15-is-not-supported", path+"rsa", item, sealed, field, "pkcs1v15")
-		c.says(400, "bad_request @unknown-padding-scheme", path+"rsa", item, sealed, field, "OAEP")
-		c.says(200, "@only-rsa-keys", path+"aes", item, c.post("encrypt/aes", `{"plaintext":"aGk="}`)["ciphertext"], field, "pkcs1v15")
-		c.says(400, "key_type_unsupported @does-not-support-associated-data", path+"rsa", item, sealed, "associated_data", "YQ==")
+		c.says(400, "unsupported | pkcs1v15 is not supported", path+"rsa", item, sealed, field, "pkcs1v15")
+		c.says(400, "bad_request | unknown padding scheme", path+"rsa", item, sealed, field, "OAEP")
+		c.says(200, "only to RSA keys", path+"aes", item, c.post("encrypt/aes", `{"plaintext":"aGk="}`)["ciphertext"], field, "pkcs1v15")
+		c.says(400, "key_type_unsupported | does not support associated_data", path+"rsa", item, sealed, "associated_data", "YQ==")
 		if path != "datakey/wrapped/" {
-			c.says(map[bool]int{true: 200, false: 400}[path == "rewrap/"], "@pkcs1v15-is-not-supported", path+"rsa", `{"batch_input":[`+item+`]}`, sealed, field, "pkcs1v15")
+			c.says(map[bool]int{true: 200, false: 400}[path == "rewrap/"], "pkcs1v15 is not supported", path+"rsa", `{"batch_input":[`+item+`]}`, sealed, field, "pkcs1v15")
 			c.says(200, "in each item instead: ["+field+"]", path+"rsa", `{"batch_input":[{"plaintext":"aGk=","ciphertext":%q}],%q:"pkcs1v15"}`, sealed, field)
 		}
 	}
@@ -204,15 +204,15 @@ func TestUpsertOverHTTP(t *testing.T) {
 		}
 	}
 	creator, updater, reader := tokenWith("create", 0), tokenWith("update", 0), tokenWith("read", 0)
-	as(creator, "new", 400, "key_not_found @disable-upsert-false-to-transit-config-keys")
-	as(updater, "new", 400, "key_not_found @disable-upsert-false-to-transit-config-keys")
+	as(creator, "new", 400, "key_not_found | disable_upsert=false to transit/config/keys")
+	as(updater, "new", 400, "key_not_found | disable_upsert=false to transit/config/keys")
 	as(reader, "new", 403, `"permission denied"`)
 
 	c.post("config/keys", `{"deletion_grace_period":"200h"}`)
 	c.says(200, `{"disable_upsert":false,"deletion_grace_period":720000}`, "config/keys", `{"disable_upsert":false}`)
 	c.says(200, `"disable_upsert":false`, "config/keys", `{"deletion_grace_period":"300h"}`)
 	as(reader, "new", 403, `"permission denied"`)
-	as(updater, "new", 403, "permission_denied @needs-the-create-capability")
+	as(updater, "new", 403, "permission_denied | needs the create capability")
 	as(creator, "new", 200, "vault:v1:")
 	as(creator, "new", 403, "permission denied")
 	as(updater, "new", 200, "vault:v1:")
@@ -234,15 +234,15 @@ func TestUpsertOverHTTP(t *testing.T) {
 	c.says(200, "vault:v1:", "encrypt/k0", `{"plaintext":"","type":"x","convergent_encryption":true}`) // an existing key ignores both
 	for body, text := range map[string]string{
 		`{}`: "missing plaintext", `{"plaintext":"!"}`: "base64", `{"plaintext":"","context":"!"}`: "base64", `{"batch_input":[]}`: "missing batch input",
-		`{"plaintext":"","type":"x"}`: "unknown_key_type type @unknown-key-type", `{"plaintext":"","type":"ed25519"}`: "does not support encryption",
+		`{"plaintext":"","type":"x"}`: "unknown_key_type type | unknown key type", `{"plaintext":"","type":"ed25519"}`: "does not support encryption",
 		`{"plaintext":"","type":"rsa-2048","context":"YQ=="}`:                  "derivation",
-		`{"plaintext":"","convergent_encryption":true}`:                        "bad_request @context-is-required",
+		`{"plaintext":"","convergent_encryption":true}`:                        "bad_request | context is required",
 		`{"batch_input":[{"plaintext":""},{"plaintext":"","context":"YQ=="}]}`: "in all the request blocks",
 	} {
 		c.says(400, text, "encrypt/bad", "%s", body)
 	}
-	c.says(400, "key_not_found @not-found", "datakey/wrapped/bad", "{}")
-	c.says(400, "bad_request name @looks-like-a-token", "encrypt/"+creator, hi)
+	c.says(400, "key_not_found | not found", "datakey/wrapped/bad", "{}")
+	c.says(400, "bad_request name | looks like a token", "encrypt/"+creator, hi)
 	ask(t, c.s, "GET", "transit/keys/bad", "", 404)
 	if w := do(c.s, "POST", "/v1/transit/encrypt/.wrapping", rootToken, hi); w.Code < 400 {
 		t.Errorf("the reserved name of the wrapping key: %d %s", w.Code, w.Body)
@@ -250,7 +250,7 @@ func TestUpsertOverHTTP(t *testing.T) {
 
 	c.post("keys/k0/config", `{"deletion_allowed":true}`)
 	ask(t, c.s, "DELETE", "transit/keys/k0", "", 204)
-	c.says(400, "key_deleted @is-deleted", "encrypt/k0", hi)
+	c.says(400, "key_deleted | is deleted", "encrypt/k0", hi)
 	c.says(200, `"disable_upsert":true`, "config/keys", `{"disable_upsert":true}`)
 	as(creator, "later", 400, "encryption key not found")
 }

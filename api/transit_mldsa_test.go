@@ -51,9 +51,9 @@ func TestMLDSAOverHTTP(t *testing.T) {
 			}
 		}
 		for body, want := range map[string]string{
-			`"ml-dsa"`: "@set-parameter-set-to-44", `"ml-dsa","parameter_set":"66"`: "@invalid-parameter-set",
-			`"ml-dsa","parameter_set":"ml-dsa"`: "@invalid-parameter-set", `"mldsa-65","parameter_set":"87"`: "contradicts",
-			`"ml-dsa-66"`: "@unknown-key-type", `"ml-dsa-65","key_size":32`: "@invalid-key-size", `"ml-dsa-65","derived":true`: "deriv",
+			`"ml-dsa"`: "set parameter_set to 44, 65 or 87", `"ml-dsa","parameter_set":"66"`: "invalid parameter set",
+			`"ml-dsa","parameter_set":"ml-dsa"`: "invalid parameter set", `"mldsa-65","parameter_set":"87"`: "contradicts",
+			`"ml-dsa-66"`: "unknown key type", `"ml-dsa-65","key_size":32`: "invalid key_size", `"ml-dsa-65","derived":true`: "deriv",
 		} {
 			refused(t, "transit/keys/misspelt", `{"type":`+body+`}`, want)
 		}
@@ -90,10 +90,10 @@ func TestMLDSAOverHTTP(t *testing.T) {
 					t.Errorf("%.40s: valid is %v", body, got)
 				}
 			}
-			refused(t, "transit/sign/"+key, `{"input":"aGk=","prehashed":true}`, "@omit-prehashed")
-			refused(t, "transit/verify/"+key, `{"input":"aGk=","prehashed":true,"signature":"`+sig+`"}`, "@omit-prehashed")
-			refused(t, "transit/sign/"+key, `{"input":"aGk=","prehashed":true,"hash_algorithm":"mldsa-mu"}`, "@send-the-message-itself")
-			refused(t, "transit/encrypt/"+key, `{"plaintext":"aGk="}`, "@does-not-support")
+			refused(t, "transit/sign/"+key, `{"input":"aGk=","prehashed":true}`, "omit prehashed")
+			refused(t, "transit/verify/"+key, `{"input":"aGk=","prehashed":true,"signature":"`+sig+`"}`, "omit prehashed")
+			refused(t, "transit/sign/"+key, `{"input":"aGk=","prehashed":true,"hash_algorithm":"mldsa-mu"}`, "send the message itself")
+			refused(t, "transit/encrypt/"+key, `{"plaintext":"aGk="}`, "does not support")
 			w := do(s, "POST", "/v1/transit/sign/"+key, rootToken, `{"input":"aGk=","signature_context":"aGk="}`)
 			if !strings.Contains(w.Body.String(), "signature_context") {
 				t.Error("signature_context is dropped without a word")
@@ -103,7 +103,7 @@ func TestMLDSAOverHTTP(t *testing.T) {
 		t.Run("issuer "+set, func(t *testing.T) {
 			name := "acme" + set
 			create := `{"issuer":"https://` + name + `.example","alg":"ML-DSA-` + set + `","key_type":"ml-dsa"}`
-			refused(t, "jwt/issuers/"+name, strings.Replace(create, `"ml-dsa"`, `"ed25519"`, 1), "@does-not-fit")
+			refused(t, "jwt/issuers/"+name, strings.Replace(create, `"ml-dsa"`, `"ed25519"`, 1), "does not match")
 			ask(t, s, "POST", "jwt/issuers/"+name, create, 200)
 			ask(t, s, "POST", "jwt/issuers/"+name, create, 200)
 			ask(t, s, "POST", "jwt/issuers/"+name+"/profiles/access", `{"audience":["a"]}`, 200)
@@ -127,7 +127,7 @@ func TestMLDSAOverHTTP(t *testing.T) {
 			if s.ServeHTTP(w, r); !strings.Contains(w.Body.String(), `"active":true`) {
 				t.Errorf("introspect: %d %s", w.Code, w.Body)
 			}
-			refused(t, "jwt/sign/"+name+"/access", `{"sub":"user:1","claims":{"x":"`+strings.Repeat("x", 4000)+`"}}`, "@raise-profiles-max-token-bytes")
+			refused(t, "jwt/sign/"+name+"/access", `{"sub":"user:1","claims":{"x":"`+strings.Repeat("x", 4000)+`"}}`, "raise the profile's max_token_bytes")
 		})
 	}
 }

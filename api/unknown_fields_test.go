@@ -69,7 +69,7 @@ func TestBodySyntaxErrorReportsPosition(t *testing.T) {
 		"transit/keys/k":     "{\n  \"key_size\": [],\n}",
 		"transit/random":     "{\n  \"unknown\": 1,\n}",
 	} {
-		if w := do(s, "POST", "/v1/"+path, rootToken, body); w.Code != 400 || !says(t, w.Body.String(), "invalid_json @line-3-column-1-comma-before-2") {
+		if w := do(s, "POST", "/v1/"+path, rootToken, body); w.Code != 400 || !says(t, w.Body.String(), "invalid_json | line 3, column 1: remove the trailing comma before }") {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
 	}

@@ -35,14 +35,14 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 		{"GET sys/metrics?format=prometheus", "", 200, ""},
 		{"POST transit/keys/gone", "", 200, ""},
 		{"POST transit/keys/gone/config", `{"deletion_allowed":true}`, 200, ""},
-		{"DELETE transit/keys/gone?undelete=yes", "", 204, "@undelete-was-taken-as-true"},
+		{"DELETE transit/keys/gone?undelete=yes", "", 204, "undelete was interpreted as true"},
 		{"DELETE transit/keys/gone?undelete", "", 204, ""},
 		{"GET sys/audit/search?skip_reads=True&limit=1", "", 200, "records"},
 		{"GET sys/health?standbyok&perfstandbyok=False&sealedcode=200", "", 200, ""},
-		{"GET sys/health?standbyok=no", "", 200, "@standbyok-was-taken-as-false"},
+		{"GET sys/health?standbyok=no", "", 200, "standbyok was interpreted as false"},
 		{"GET sys/health?sealedcode=299&drsecondarycode=299&haunhealthycode=299", "", 200, ""},
-		{"GET sys/health?standbyok=yes", "", 200, "@standbyok-was-taken-as-true"},
-		{"GET sys/health?sealedcode=ok", "", 200, "@sealedcode-was-ignored"},
+		{"GET sys/health?standbyok=yes", "", 200, "standbyok was interpreted as true"},
+		{"GET sys/health?sealedcode=ok", "", 200, "sealedcode was ignored"},
 
 		{"LIST transit/keys?deleted=", "", 200, "[deleted]"},
 		{"LIST transit/keys?limit=1&limit=1&after=a", "", 200, ""},
@@ -51,19 +51,19 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 		{"GET transit/keys/k?canary4711", "", 200, "[...]"},
 		{"GET sys/seal-status?x=1", "", 200, "[x]"},
 		{"DELETE sys/policy/p?force=true", "", 204, "[force]"},
-		{"POST sys/rotate", `{"interval":"24h"}`, 204, "@ignored-the-body"},
+		{"POST sys/rotate", `{"interval":"24h"}`, 204, "ignored the body"},
 		{"POST sys/rotate", "null\n", 204, ""},
 		{"PUT sys/leases/revoke-prefix/auth/approle", `{"prefix":"auth/approle"}`, 200, `"warnings":["this path had no service token`}, // as hvac sends it
-		{"POST transit/encrypt/k", `{"key_version":1,"batch_input":[{"plaintext":"","key_version":0}]}`, 200, "@key-version-of-0"},
+		{"POST transit/encrypt/k", `{"key_version":1,"batch_input":[{"plaintext":"","key_version":0}]}`, 200, "key_version of 0"},
 		{"POST transit/encrypt/k", `{"batch_input":[{"plaintext":"","key_version":0}]}`, 200, ""},
 
 		{"POST " + issuer + "/profiles/p", `{"audience":"api://a, api://b,"}`, 200, `"audience":["api://a","api://b"]`},
-		{"POST " + issuer + "/profiles/p", `{"audience":""}`, 400, "bad_request audience @want-a-list-of-strings"},
-		{"POST " + issuer + "/profiles/p", `{"audience":"CN=a,O=b"}`, 400, "bad_request audience @want-a-list-of-strings"},
+		{"POST " + issuer + "/profiles/p", `{"audience":""}`, 400, "bad_request audience | want a list of strings"},
+		{"POST " + issuer + "/profiles/p", `{"audience":"CN=a,O=b"}`, 400, "bad_request audience | want a list of strings"},
 		{"POST jwt/verify/a", `{"token":"x","audience":"api://a","explain":"True"}`, 200, `"checks"`},
 		{"POST jwt/verify/a", `{"token":"x","audience":"api://a","single_use":""}`, 400, `single_use\": want true or false`},
 
-		{"POST transit/keys/k", `{"a":` + strings.Repeat("[", maxJSONDepth), 400, "invalid_json @the-limit-is-64-levels"},
+		{"POST transit/keys/k", `{"a":` + strings.Repeat("[", maxJSONDepth), 400, "invalid_json | the limit is 64 levels"},
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 		w := do(s, method, "/v1/"+path, rootToken, c.body)

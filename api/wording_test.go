@@ -8,21 +8,21 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
-var keyedMessage = regexp.MustCompile(`^((?:[\w.]+ )*)(@[a-z0-9-]+)$`)
+var labeledMessage = regexp.MustCompile(`^((?:[\w.]+ )+)\| (.*)$`)
 
 // says reports whether text has the message that want describes. text is a message, or a response's body that may be
 // followed by the warnings of its header.
 //
-// want is a key in testdata/wording.txt, as in "@too-long". Words before the key must be the error's code or field, as
-// in "bad_request ttl @too-long". Any other want is a literal part of text. Write a message literally only if Vault's
-// clients match on it, because it must then never change.
+// want is a part of the message. It may begin with the error's code and field, as in "bad_request ttl | too long".
 func says(t testing.TB, text, want string) bool {
-	parts := keyedMessage.FindStringSubmatch(want)
+	parts := labeledMessage.FindStringSubmatch(want)
 	if parts == nil {
-		return strings.Contains(text, want)
+		if strings.Contains(text, want) {
+			return true
+		}
+		parts = []string{want, "", want}
 	}
 	var body struct {
 		wire.ErrorBody
@@ -39,7 +39,6 @@ func says(t testing.TB, text, want string) bool {
 		for _, item := range batch.Results {
 			messages = append(messages, item.Error)
 		}
-		// An update must record only the message, and not the IDs and the data around it.
 		text = strings.Join(append(messages, strings.TrimSpace(text[dec.InputOffset():])), "\n")
 	}
 	for label := range strings.FieldsSeq(parts[1]) {
@@ -47,5 +46,5 @@ func says(t testing.TB, text, want string) bool {
 			return false
 		}
 	}
-	return wording.Says(t, text, parts[2])
+	return strings.Contains(text, parts[2])
 }

@@ -28,7 +28,7 @@ path "sys/remount" { capabilities = ["update", "sudo"] }`)
 	r = w.want(200, `"sgw.`, "POST transit/encrypt/new", token, "60", plaintext)
 	w.want(200, `"ciphertext":"vault:v1:`, unwrapRequest, token, "", r.inBody())
 
-	w.want(409, "outcome_unknown @carried-out", "POST sys/remount", token, "60", `{"from":"auth/ci/eu","to":"auth/ci/us"}`) // it ends its own caller
+	w.want(409, "outcome_unknown | carried out", "POST sys/remount", token, "60", `{"from":"auth/ci/eu","to":"auth/ci/us"}`) // it ends its own caller
 	if n := w.s.KMS.Core.Replica.View().Wrapped.Len(); n != 0 {
 		t.Errorf("%d responses are left", n)
 	}
@@ -39,8 +39,8 @@ func TestAWrappingTokenAloneWrapsAgainOnlyOnce(t *testing.T) {
 	w := wrapTester{t, newServer(t)}
 	r := w.want(200, `"sgw.`, unwrapRequest, w.wrapped().Info.Token, "60", "")
 	index := writesOf(t, w.s.KMS)
-	w.want(400, "wrapping_unsupported @needs-a-client-token", unwrapRequest, r.Info.Token, "60", "")
-	w.want(400, "wrapping_unsupported @needs-a-client-token", unwrapRequest, r.Info.Token, "60", r.inBody())
+	w.want(400, "wrapping_unsupported | need a client token", unwrapRequest, r.Info.Token, "60", "")
+	w.want(400, "wrapping_unsupported | need a client token", unwrapRequest, r.Info.Token, "60", r.inBody())
 	if writesOf(t, w.s.KMS) != index {
 		t.Error("a refused request wrote to the log")
 	}

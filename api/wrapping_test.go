@@ -81,7 +81,7 @@ func TestResponseWrapping(t *testing.T) {
 		for _, ttl := range []string{"-1", "soon", "33d", "60, 0", "99999999999999999999"} {
 			t.want(400, "error parsing X-Vault-Wrap-TTL", self, rootToken, ttl, "")
 		}
-		t.want(400, "wrapping_unsupported @jwt-format", self, rootToken, "60", "", "X-Vault-Wrap-Format", "jwt")
+		t.want(400, "wrapping_unsupported | JWT format", self, rootToken, "60", "", "X-Vault-Wrap-Format", "jwt")
 		t.want(400, "endpoint requires response wrapping", "POST sys/wrapping/wrap", rootToken, "", `{"a":1}`)
 		t.want(404, `"errors":[]`, "GET transit/keys/none", rootToken, "60", "")
 		if r := t.want(200, "", "LIST sys/policies/acl", rootToken, "60", ""); r.Info.Path != "sys/policies/acl/" {
@@ -111,10 +111,10 @@ func TestResponseWrapping(t *testing.T) {
 		t.want(403, "token is empty", unwrapRequest, "", "", "")
 		t.want(403, "invalid token", unwrapRequest, "", "", w.inBody())
 		t.want(400, invalidWrapping, unwrapRequest, rootToken, "", "")
-		t.want(400, "bad_request @neither-was-used", unwrapRequest, t.wrapped().Info.Token, "", w.inBody())
+		t.want(400, "bad_request | neither was used", unwrapRequest, t.wrapped().Info.Token, "", w.inBody())
 		t.want(403, "permission denied", unwrapRequest, t.token(rootToken, `{"policies":["no-unwrap"],"no_default_policy":true}`), "", w.inBody())
 		bare := t.token(rootToken, `{"policies":["none"],"no_default_policy":true,"num_uses":1}`)
-		t.want(403, "permission_denied @no-rule-covers-sys-wrapping-wrap", "POST sys/wrapping/wrap", t.token(rootToken, `{"policies":["none"],"no_default_policy":true}`), "60", `{}`)
+		t.want(403, "permission_denied | no rule covers sys/wrapping/wrap", "POST sys/wrapping/wrap", t.token(rootToken, `{"policies":["none"],"no_default_policy":true}`), "60", `{}`)
 		t.want(200, `"data":{"n":12345678901234567890}`, unwrapRequest, bare, "", w.inBody())
 		t.want(403, "invalid token", unwrapRequest, bare, "", t.wrapped().inBody())
 	})
@@ -140,9 +140,9 @@ func TestResponseWrapping(t *testing.T) {
 		t.want(403, "permission denied", "POST auth/token/revoke", t.token(rootToken, `{"policies":["default"]}`), "", a.inBody())
 		t.want(204, "", "POST auth/token/revoke", rootToken, "", `{"token":"token: `+a.Info.Token+`"}`)
 		t.want(204, "", "POST auth/token/revoke", rootToken, "", a.inBody())
-		t.want(200, "@nothing-was-revoked", "POST auth/token/revoke", rootToken, "", `{"token":"sgw.cut"}`)
+		t.want(200, "nothing was revoked", "POST auth/token/revoke", rootToken, "", `{"token":"sgw.cut"}`)
 		t.want(204, "", "POST auth/token/revoke-accessor", rootToken, "", accessor)
-		t.want(200, "@nothing-was-revoked", "POST auth/token/revoke-accessor", rootToken, "", accessor)
+		t.want(200, "nothing was revoked", "POST auth/token/revoke-accessor", rootToken, "", accessor)
 		t.want(400, "invalid accessor", "POST auth/token/lookup-accessor", rootToken, "", accessor)
 		t.want(403, "bad token", "POST auth/token/lookup", rootToken, "", a.inBody())
 		t.want(400, invalidWrapping, unwrapRequest, a.Info.Token, "", "")
@@ -152,11 +152,11 @@ func TestResponseWrapping(t *testing.T) {
 	run("failed batch and large response", func(t wrapTester) {
 		t.want(200, "", "POST transit/keys/box", rootToken, "", `{"type":"aes256-gcm96"}`)
 		const batch = `{"batch_input":[{"plaintext":"aGk="},{"plaintext":"?"}],"partial_failure_response_code":503}`
-		w := t.want(200, "@items-of-the-batch-failed", "POST transit/encrypt/box", rootToken, "60", batch)
+		w := t.want(200, "items of the batch failed", "POST transit/encrypt/box", rootToken, "60", batch)
 		t.want(400, `"ciphertext":"vault:v1:`, unwrapRequest, w.Info.Token, "", "")
 		large := `{"plaintext":"` + strings.Repeat("A", 256<<10) + `"}`
-		t.want(400, "wrapping_unsupported @too-large-to-wrap", "POST transit/encrypt/box", rootToken, "60", large)
-		t.want(400, "wrapping_unsupported @too-large-to-wrap", "POST sys/wrapping/wrap", rootToken, "60", large)
+		t.want(400, "wrapping_unsupported | too large to wrap", "POST transit/encrypt/box", rootToken, "60", large)
+		t.want(400, "wrapping_unsupported | too large to wrap", "POST sys/wrapping/wrap", rootToken, "60", large)
 	})
 
 	run("idempotency key", func(t wrapTester) {
@@ -169,7 +169,7 @@ func TestResponseWrapping(t *testing.T) {
 		t.policy("wrapped", `path "auth/token/create" { capabilities = ["update"] min_wrapping_ttl = 10 max_wrapping_ttl = "1m" }`)
 		token := t.token(rootToken, `{"policies":["wrapped"],"num_uses":9}`)
 		for _, ttl := range []string{"", "0", "9", "61"} {
-			t.want(403, "permission_denied @at-least-10s-and-at-most-1m0s", "POST auth/token/create", token, ttl, "{}")
+			t.want(403, "permission_denied | at least 10s and at most 1m0s", "POST auth/token/create", token, ttl, "{}")
 		}
 		t.want(200, `"sgw.`, "POST auth/token/create", t.token(rootToken, `{"policies":["wrapped"]}`), "60", "{}")
 		t.want(200, `"sgw.`, "GET auth/token/lookup-self", t.token(rootToken, `{"policies":["default"],"num_uses":1}`), "60", "")
@@ -183,7 +183,7 @@ func TestResponseWrapping(t *testing.T) {
 			last = t.want(200, "", "POST sys/wrapping/wrap", t.token(parent, ""), "600", `{"a":"`+strings.Repeat("A", 256<<10-300)+`"}`)
 		}
 		_, _, before, _ := s.KMS.Core.Replica.View().Counts()
-		t.want(400, "wrapping_unsupported @this-caller-has-too-many", "POST auth/token/create", parent, "60", "")
+		t.want(400, "wrapping_unsupported | this caller has too many", "POST auth/token/create", parent, "60", "")
 		if _, _, after, _ := s.KMS.Core.Replica.View().Counts(); after != before {
 			t.Error("the refused request created a token")
 		}

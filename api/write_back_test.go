@@ -78,7 +78,7 @@ func TestWhatIsReadCanBeWrittenBack(t *testing.T) {
 			fresh.must(c.path, first.data()).warns("read-only")
 			same(fresh, first, "creation_time", "update_time", "versions")
 
-			p.must(c.path, p.root("GET", c.path, nil).data().with(fields{"name": "other"})).warns("@differ-from-what-stored-name")
+			p.must(c.path, p.root("GET", c.path, nil).data().with(fields{"name": "other"})).warns("differ from what is stored: name")
 			p.root("PUT", c.path, first.data().with(fields{"nmae": "other"})).refused(400, wire.UnknownField, "/nmae")
 		})
 	}
@@ -89,16 +89,16 @@ func TestEditedDocuments(t *testing.T) {
 	p := newProvider(t)
 	const issuerAt, profileAt = "jwt/issuers/acme", "jwt/issuers/acme/profiles/access"
 	issuer, profile := p.root("GET", issuerAt, nil).data(), p.root("GET", profileAt, nil).data()
-	p.must(issuerAt, issuer.with(fields{"active_version": 2})).warns("@stored-active-version").has("data.active_version", "1")
+	p.must(issuerAt, issuer.with(fields{"active_version": 2})).warns("stored: active_version]").has("data.active_version", "1")
 	p.must(issuerAt, issuer.with(fields{"leeway": 5})).has("data.leeway", "5", "warnings", "")
-	p.root("PUT", issuerAt, issuer.with(fields{"alg": "EdDSA"})).refused(400, wire.BadRequest, "alg @alg-cannot-be-changed")
-	p.root("PUT", profileAt, profile.with(fields{"ttl": 60})).refused(400, wire.BadRequest, "@both-in-profile-and-beside")
+	p.root("PUT", issuerAt, issuer.with(fields{"alg": "EdDSA"})).refused(400, wire.BadRequest, "alg | 'alg' cannot be changed")
+	p.root("PUT", profileAt, profile.with(fields{"ttl": 60})).refused(400, wire.BadRequest, "both inside and outside 'profile'")
 	p.root("PUT", profileAt, profile.with(fields{"profile": fields{"tll": 60}})).refused(400, wire.UnknownField, "/profile/tll")
-	p.must(profileAt+"2", profile).has("data.name", "access2", "data.profile.audience", "[api://orders]").warns("@ignored-creation-time-issuer-name-update-time")
+	p.must(profileAt+"2", profile).has("data.name", "access2", "data.profile.audience", "[api://orders]").warns("ignored: creation_time, issuer, name, update_time")
 	p.send("PUT", "/v1/"+profileAt, `{"name":"a","ttl":1,"ttl":2}`, wire.HeaderToken, rootToken).refused(400, wire.InvalidJSON, "twice")
 
 	// A caller who may not read learns nothing from the warning.
 	p.policy("writer", `path "jwt/issuers/*" { capabilities = ["update"] }`)
 	token := p.must("auth/token/create", fields{"policies": []string{"writer"}}).text("auth.client_token")
-	p.send("PUT", "/v1/"+profileAt, `{"name":"access"}`, wire.HeaderToken, token).warns("@were-ignored-name")
+	p.send("PUT", "/v1/"+profileAt, `{"name":"access"}`, wire.HeaderToken, token).warns("were ignored: name")
 }

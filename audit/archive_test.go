@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func segmentPath(l *Log, first uint64, suffix string) string {
@@ -184,9 +183,9 @@ func TestVerify(t *testing.T) {
 		}
 		must(t, os.Rename(elsewhere, segmentPath(l, first, gzipSuffix)))
 	}
-	for content, want := range map[string]string{string(line(4, time.Now(), &Record{})): "@seq-4-differs", "text\n": "line 1", "\x1f\x8bx": "EOF", "text": "@middle-of-a-record"} {
+	for content, want := range map[string]string{string(line(4, time.Now(), &Record{})): "seq 4 differs", "text\n": "line 1", "\x1f\x8bx": "EOF", "text": "middle of a record"} {
 		must(t, os.WriteFile(elsewhere, []byte(content), 0o600))
-		if _, r := verified(t, logDir(l), elsewhere); len(r.Damage) != 1 || r.Records != 7 || !wording.Says(t, r.Err().Error(), want) {
+		if _, r := verified(t, logDir(l), elsewhere); len(r.Damage) != 1 || r.Records != 7 || !strings.Contains(r.Err().Error(), want) {
 			t.Errorf("a copy %q: %v", content, r.Err())
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // Appends fail while the disk is full, and succeed again once there is space. The file contains
@@ -235,7 +234,7 @@ func TestAppendLateCountsOverflow(t *testing.T) {
 	if s := l.Stats(); s.LateLost == 0 || s.LatePending > maxLateBytes/(MaxRecord-300) {
 		t.Errorf("%d large records kept, %d lost", s.LatePending, s.LateLost)
 	}
-	if err := l.Close(); err == nil || !wording.Says(t, err.Error(), "@late-records") {
+	if err := l.Close(); err == nil || !strings.Contains(err.Error(), "late records") {
 		t.Errorf("Close does not report the lost records: %v", err)
 	}
 }

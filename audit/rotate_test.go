@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/signet-kms/signet/audit/internal/jsonl"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // lastHeader returns the fields of the last segment header in recs.
@@ -307,7 +306,7 @@ func TestALaterFormatIsRefused(t *testing.T) {
 	dir, h := t.TempDir(), header{}.record()
 	h.Fields["format"] = "2"
 	must(t, os.WriteFile(filepath.Join(dir, fileName), line(7, time.Now(), h), 0o600))
-	if _, err := Open(Options{Dir: dir}); err == nil || !wording.Says(t, err.Error(), "@later-release") {
+	if _, err := Open(Options{Dir: dir}); err == nil || !strings.Contains(err.Error(), "later release") {
 		t.Error(err)
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const (
@@ -430,7 +429,7 @@ func TestTLSErrorsAreNotRetried(t *testing.T) {
 		}
 	}
 	c, _ := connect(t, Config{Addresses: []string{strings.Replace(secure.URL, "https://", "http://", 1)}})
-	if err := doWrite(c); !errors.Is(err, ErrInvalidRequest) || !wording.Says(t, err.Error(), "@https-server") {
+	if err := doWrite(c); !errors.Is(err, ErrInvalidRequest) || !strings.Contains(err.Error(), "HTTPS server") {
 		t.Errorf("https where http was meant: %v", err)
 	}
 	if hits != 0 || len(plain.requests()) != 0 {

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // someJWT returns a text in the form of a JWT, which ends in mark.
@@ -36,10 +35,10 @@ func TestExtractJWT(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"\n": "@f-is-empty", "null\n": "jq", `{"message":"canary"}`: "@error-response", "ZXlKaGJHY2canary": "base64", "sgt.canary": "@exactly-one",
-		jwt + "\n" + jwt + "2": "@exactly-one", "a\x00\x00canary": "@binary", jwt + strings.Repeat(" ", MaxJWTInput): "@longer-than",
+		"\n": "f is empty", "null\n": "jq", `{"message":"canary"}`: "returned an error", "ZXlKaGJHY2canary": "base64", "sgt.canary": "exactly one",
+		jwt + "\n" + jwt + "2": "exactly one", "a\x00\x00canary": "binary", jwt + strings.Repeat(" ", MaxJWTInput): "longer than",
 	} {
-		if _, err := ExtractJWT([]byte(text), "f"); !errors.Is(err, ErrNoJWT) || !wording.Says(t, err.Error(), want) || strings.Contains(err.Error(), "canary") {
+		if _, err := ExtractJWT([]byte(text), "f"); !errors.Is(err, ErrNoJWT) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "canary") {
 			t.Errorf("want %q: %v", want, err)
 		}
 	}
@@ -166,17 +165,17 @@ func TestIncompleteLoginSettings(t *testing.T) {
 	server, file := serve(t, batchAuth("a")), filepath.Join(t.TempDir(), "jwt")
 	writeFile(t, file, []byte(someJWT("")))
 	for want, settings := range map[string][]string{
-		"@a-role-alone":        {"SIGNET_ROLE=web"},
-		"@needs-a-person":      {"SIGNET_AUTH_METHOD=oidc"},
-		"SIGNET_AUTH_MOUNT":    {"SIGNET_AUTH_METHOD=github"},
-		"@set-signet-jwt-file": {"SIGNET_AUTH_METHOD=jwt"},
-		"@unset-one":           {"SIGNET_JWT=" + someJWT(""), "SIGNET_JWT_FILE=" + file},
-		"@the-path-of-a-file":  {"SIGNET_JWT=" + file},
-		"@client-certificate":  {"SIGNET_AUTH_METHOD=cert"},
+		"a role alone":        {"SIGNET_ROLE=web"},
+		"interactive login":   {"SIGNET_AUTH_METHOD=oidc"},
+		"SIGNET_AUTH_MOUNT":   {"SIGNET_AUTH_METHOD=github"},
+		"set SIGNET_JWT_FILE": {"SIGNET_AUTH_METHOD=jwt"},
+		"unset one":           {"SIGNET_JWT=" + someJWT(""), "SIGNET_JWT_FILE=" + file},
+		"the path of a file":  {"SIGNET_JWT=" + file},
+		"client certificate":  {"SIGNET_AUTH_METHOD=cert"},
 	} {
 		setEnvironment(t, settings...)
 		c, _ := connect(t, FromEnvironment(), server)
-		if err := doRead(c); err == nil || !wording.Says(t, err.Error(), want) || len(server.requests()) != 0 {
+		if err := doRead(c); err == nil || !strings.Contains(err.Error(), want) || len(server.requests()) != 0 {
 			t.Errorf("%v: want %q: %v", settings, want, err)
 		}
 	}

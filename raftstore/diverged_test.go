@@ -5,11 +5,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // The applied index on disk must not decrease while the log is replayed after a restart. It must
@@ -110,7 +109,7 @@ func TestMissingLogPreventsStart(t *testing.T) {
 	}
 	must(t, os.Remove(file))
 	for range 2 { // the first start creates an empty log file, which the second must also refuse
-		if err := start(); !errors.Is(err, ErrLogLost) || !wording.Says(t, err.Error(), "@a-new-join-token") {
+		if err := start(); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), "a new join token") {
 			t.Errorf("without the log: %v", err)
 		}
 	}

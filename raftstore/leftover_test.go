@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // newScripted returns a two-node cluster and node0's transport, through which the test sends RPCs
@@ -93,7 +91,7 @@ func TestNodeRestartsAfterApplyingUncommittedEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, wipe := strings.Index(err.Error(), "restart this node"), strings.Index(err.Error(), "wipe")
-	if again < 0 || wipe < again || !wording.Says(t, err.Error(), "@compare-with-other-nodes-before-anything-wiped") {
+	if again < 0 || wipe < again || !strings.Contains(err.Error(), "don't wipe any node") {
 		t.Errorf("it advises: %v", err)
 	}
 	must(t, c.stores[1].Close())

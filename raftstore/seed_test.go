@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // snapshotOf returns a snapshot of the test state machine that contains the given entries.
@@ -131,7 +129,7 @@ func TestASeedOnAFullDisk(t *testing.T) {
 		if err == nil {
 			t.Errorf("beside %d KiB it fits", size)
 		}
-		if _, err := Open(Options{Dir: dir}, newRecorder()); err == nil || !errors.Is(err, ErrUnfinished) && !wording.Says(t, err.Error(), "@no-space-left") {
+		if _, err := Open(Options{Dir: dir}, newRecorder()); err == nil || !errors.Is(err, ErrUnfinished) && !strings.Contains(err.Error(), "no space left") {
 			t.Errorf("beside %d KiB: a node starts on it: %v", size, err)
 		}
 		must(t, os.Remove(hog))

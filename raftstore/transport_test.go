@@ -2,11 +2,10 @@ package raftstore
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // A member cannot impersonate another. Raft alone would trust the sender named in a request,
@@ -48,7 +47,7 @@ func TestMemberCannotImpersonateAnother(t *testing.T) {
 			},
 		}
 		for desc, ask := range asked {
-			if err := ask(); err == nil || !wording.Says(t, err.Error(), "@node-node2-claims") {
+			if err := ask(); err == nil || !strings.Contains(err.Error(), "node node2 claims to be") {
 				t.Fatalf("%s as %q at %q: %v", desc, h.ID, h.Addr, err)
 			}
 		}

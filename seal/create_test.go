@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal/barrier"
 	"github.com/signet-kms/signet/seal/shamir"
 )
@@ -23,20 +22,20 @@ func TestCreateRefuses(t *testing.T) {
 		{testCluster, 256, 3, "256 shares"},
 		{testCluster, 5, 0, "threshold 0"},
 		{testCluster, 5, -2, "threshold -2"},
-		{testCluster, 5, 6, "@above-number-of-shares-5"},
-		{testCluster, 5, 1, "@every-holder-unseal-alone"},
-		{"", 5, 3, "@cluster-id"},
-		{"a b", 5, 3, "@cluster-id"},
-		{"a\"b", 5, 3, "@cluster-id"},
-		{"é", 5, 3, "@cluster-id"},
-		{strings.Repeat("x", 129), 5, 3, "@cluster-id"},
+		{testCluster, 5, 6, "above the number of shares 5"},
+		{testCluster, 5, 1, "every holder unseal alone"},
+		{"", 5, 3, "cluster ID"},
+		{"a b", 5, 3, "cluster ID"},
+		{"a\"b", 5, 3, "cluster ID"},
+		{"é", 5, 3, "cluster ID"},
+		{strings.Repeat("x", 129), 5, 3, "cluster ID"},
 	} {
 		r, shares, b, err := Create(Params{ClusterID: c.cluster, Shares: c.n, Threshold: c.k})
 		if !errors.Is(err, ErrParams) || r != nil || shares != nil || b != nil {
 			t.Errorf("%d of %d in %q: %v", c.k, c.n, c.cluster, err)
 			continue
 		}
-		if !wording.Says(t, err.Error(), c.says) {
+		if !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%d of %d in %q does not say %q: %v", c.k, c.n, c.cluster, c.says, err)
 		}
 	}

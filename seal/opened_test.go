@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -139,25 +138,25 @@ func TestAdoptRefuses(t *testing.T) {
 		want error
 		says string
 	}{
-		"the same record":     {first, ErrNotSuccessor, "@the-same-record"},
-		"another cluster":     {nextTerm(t, foreign), ErrNotSuccessor, "@cluster-id-differs"},
+		"the same record":     {first, ErrNotSuccessor, "the same record"},
+		"another cluster":     {nextTerm(t, foreign), ErrNotSuccessor, "cluster ID differs"},
 		"another root":        {change(func(r *Record) { r.Wrapped = nextTerm(t, sameName).Wrapped }), ErrRecordDamaged, ""},
-		"another seal":        {nextTerm(t, sameName), ErrNotSuccessor, "@commitments-differs"},
-		"changed commitments": {change(func(r *Record) { r.Commitments[1][0] ^= 1 }), ErrNotSuccessor, "@commitments-differs"},
-		"changed threshold":   {change(func(r *Record) { r.Threshold = 3 }), ErrNotSuccessor, "@threshold-differs"},
-		"changed generation":  {change(func(r *Record) { r.Generation = 2 }), ErrNotSuccessor, "@generation-differs"},
-		"changed creation":    {change(func(r *Record) { r.Created++ }), ErrNotSuccessor, "@time-of-creation-differs"},
-		"fewer shares":        {change(func(r *Record) { r.Shares, r.Commitments = 2, r.Commitments[:2] }), ErrNotSuccessor, "@number-of-shares-differs"},
-		"none":                {nil, ErrRecord, "@none"},
-		"another type":        {change(func(r *Record) { r.Type = "pkcs11" }), ErrRecord, "@seal-type"},
+		"another seal":        {nextTerm(t, sameName), ErrNotSuccessor, "commitments differs"},
+		"changed commitments": {change(func(r *Record) { r.Commitments[1][0] ^= 1 }), ErrNotSuccessor, "commitments differs"},
+		"changed threshold":   {change(func(r *Record) { r.Threshold = 3 }), ErrNotSuccessor, "threshold differs"},
+		"changed generation":  {change(func(r *Record) { r.Generation = 2 }), ErrNotSuccessor, "generation differs"},
+		"changed creation":    {change(func(r *Record) { r.Created++ }), ErrNotSuccessor, "time of creation differs"},
+		"fewer shares":        {change(func(r *Record) { r.Shares, r.Commitments = 2, r.Commitments[:2] }), ErrNotSuccessor, "number of shares differs"},
+		"none":                {nil, ErrRecord, "the record is missing"},
+		"another type":        {change(func(r *Record) { r.Type = "pkcs11" }), ErrRecord, "seal type"},
 		"flipped bit":         {change(func(r *Record) { r.Wrapped[40] ^= 1 }), ErrRecordDamaged, ""},
 		"cut":                 {change(func(r *Record) { r.Wrapped = r.Wrapped[:20] }), ErrRecordDamaged, ""},
-		"no new term":         {wrap(func(*barrier.KeyStore) {}), ErrNotSuccessor, "@missing-changed-or-skipped"},
-		"two new terms":       {wrap(func(ts *barrier.KeyStore) { _ = ts.AddVersion(1); _ = ts.AddVersion(2) }), ErrNotSuccessor, "@missing-changed-or-skipped"},
-		"terms exchanged":     {wrap(func(ts *barrier.KeyStore) { *ts = *fresh }), ErrNotSuccessor, "@missing-changed-or-skipped"},
+		"no new term":         {wrap(func(*barrier.KeyStore) {}), ErrNotSuccessor, "missing, changed, or skipped"},
+		"two new terms":       {wrap(func(ts *barrier.KeyStore) { _ = ts.AddVersion(1); _ = ts.AddVersion(2) }), ErrNotSuccessor, "missing, changed, or skipped"},
+		"terms exchanged":     {wrap(func(ts *barrier.KeyStore) { *ts = *fresh }), ErrNotSuccessor, "missing, changed, or skipped"},
 	} {
 		err := opened.Adopt(c.r)
-		if !errors.Is(err, c.want) || !wording.Says(t, err.Error(), c.says) {
+		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", desc, err)
 		}
 		if opened.Barrier().KeyVersion() != 1 || opened.opened().record.Wrapped == nil || !bytes.Equal(opened.opened().record.Wrapped, first.Wrapped) {

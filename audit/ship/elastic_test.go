@@ -43,7 +43,7 @@ func TestElasticItemErrors(t *testing.T) {
 	refusal.Store(429)
 	f.wantFailure("status 429")
 	refusal.Store(400)
-	f.wantFailure("@record-2-rejected-status-400-some-exception")
+	f.wantFailure("record 2 is rejected: status 400 (some_exception)")
 	equal(t, f.confirmed.seq, 1)
 	refusal.Store(0)
 	must(t, f.drive())
@@ -57,13 +57,13 @@ func TestElasticFailureStoreIsARejection(t *testing.T) {
 	})
 	f.prepare(Sink{Kind: Elastic, Target: url})
 	must(t, f.restore(t.Context()))
-	f.wantFailure("@record-2-is-rejected")
+	f.wantFailure("record 2 is rejected")
 	equal(t, f.confirmed.seq, 1)
 }
 
 func TestElasticItemsNameTheCause(t *testing.T) {
 	t.Parallel()
-	const template = "@index-template"
+	const template = "index template"
 	for _, c := range []struct {
 		status               int
 		kind, reason, advice string
@@ -72,12 +72,12 @@ func TestElasticItemsNameTheCause(t *testing.T) {
 		{400, "document_parsing_exception", "[1:9] failed to parse field [url.path] of type [date]", template},
 		{400, "strict_dynamic_mapping_exception", "dynamic introduction of [signet] is not allowed", template},
 		{400, "illegal_argument_exception", "Limit of total fields [10] has been exceeded", template},
-		{400, "illegal_argument_exception", "pipeline with id [p] does not exist", "@correct-the-receiver"},
-		{403, "cluster_block_exception", "index [a] blocked by: [FORBIDDEN/8/index write (api)];", "@remove-the-block"},
-		{429, "cluster_block_exception", "disk usage exceeded flood-stage watermark", "@remove-the-block"},
-		{403, "security_exception", "no permissions for [indices:data/write/bulk]", "@credentials"},
-		{404, "index_not_found_exception", "no such index [a]", "@create-or-open-the-index"},
-		{400, "index_closed_exception", "closed", "@create-or-open-the-index"},
+		{400, "illegal_argument_exception", "pipeline with id [p] does not exist", "correct the receiver"},
+		{403, "cluster_block_exception", "index [a] blocked by: [FORBIDDEN/8/index write (api)];", "remove the block"},
+		{429, "cluster_block_exception", "disk usage exceeded flood-stage watermark", "remove the block"},
+		{403, "security_exception", "no permissions for [indices:data/write/bulk]", "credentials"},
+		{404, "index_not_found_exception", "no such index [a]", "create or open the index"},
+		{400, "index_closed_exception", "closed", "create or open the index"},
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			f := setup(t, audit.Options{})

@@ -47,7 +47,7 @@ func TestFileMustBeRegular(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	f.prepare(Sink{Kind: File, Target: path})
 	must(t, syscall.Mkfifo(path, 0o600))
-	f.wantFailure("@not-a-regular-file")
+	f.wantFailure("not a regular file")
 	must(t, os.Remove(path), os.Symlink(filepath.Join(f.o.Audit.Dir, "audit.log"), path))
-	f.wantFailure("@symbolic-links")
+	f.wantFailure("symbolic links")
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func must(t *testing.T, errs ...error) {
@@ -100,7 +99,7 @@ func (f *fixture) drive() error {
 
 func (f *fixture) wantFailure(text string) {
 	f.t.Helper()
-	if err := f.drive(); err == nil || !wording.Says(f.t, err.Error(), text) {
+	if err := f.drive(); err == nil || !strings.Contains(err.Error(), text) {
 		f.t.Fatalf("got %v, want %q", err, text)
 	}
 }
@@ -147,7 +146,7 @@ func equal[T comparable](t *testing.T, got, want T) {
 
 func contains(t *testing.T, text, part string) {
 	t.Helper()
-	if !wording.Says(t, text, part) {
+	if !strings.Contains(text, part) {
 		t.Fatalf("no %s in\n%s", part, text)
 	}
 }

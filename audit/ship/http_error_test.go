@@ -26,37 +26,37 @@ func TestResponsesThatConfirmNothing(t *testing.T) {
 		status      int
 		reply, want string
 	}{
-		{HTTP, 307, "", "@redirects-are-not-followed"},
-		{HTTP, 302, "", "@to-path-login-redirects-not-followed"},
-		{HTTP, 400, "hunter2", "@and-its-placeholder-are-rejected"},
-		{HTTP, 401, "hunter2", "@token-sent-as-bearer"},
-		{HTTP, 403, `{"error":{"message":"no such source"},"headers":"x"}`, "@no-such-source-check-sinks-credentials"},
+		{HTTP, 307, "", "redirects are not followed"},
+		{HTTP, 302, "", "(to https://127.0.0.1:1, path /login); redirects are not followed"},
+		{HTTP, 400, "hunter2", "and its placeholder are rejected"},
+		{HTTP, 401, "hunter2", "the token is sent as Bearer"},
+		{HTTP, 403, `{"error":{"message":"no such source"},"headers":"x"}`, "(no such source); check the sink's credentials"},
 		{HTTP, 404, "", "path"},
-		{HTTP, 407, "", "@the-proxy-wants-credentials"},
-		{HTTP, 415, "", "@does-not-take-application-x-ndjson"},
-		{HTTP, 200, login, "@sign-in-response-web-page"},
-		{HTTP, 400, "<html><title>400 The plain HTTP request was sent to HTTPS port</title>", "@begin-the-url"},
-		{HTTP, 400, "<html><p>You're speaking plain HTTP to an SSL-enabled server port.", "@begin-the-url"},
+		{HTTP, 407, "", "proxy requires credentials"},
+		{HTTP, 415, "", "does not accept application/x-ndjson"},
+		{HTTP, 200, login, "(Sign in); the response is a web page"},
+		{HTTP, 400, "<html><title>400 The plain HTTP request was sent to HTTPS port</title>", "start with https://"},
+		{HTTP, 400, "<html><p>You're speaking plain HTTP to an SSL-enabled server port.", "start with https://"},
 		{HTTP, 400, "<html><title>400 No required SSL certificate was sent</title>", "tls_client_cert"},
-		{Splunk, 200, login, "@web-page"},
-		{Splunk, 200, `{"code":401,"message":"log in"}`, "@log-in-response-not-of-http"},
-		{Splunk, 200, "", "@not-of-http-event-collector"},
+		{Splunk, 200, login, "web page"},
+		{Splunk, 200, `{"code":401,"message":"log in"}`, "(log in); "},
+		{Splunk, 200, "", "HTTP Event Collector accepted"},
 		{Splunk, 400, `{"code":7}`, "index"},
-		{Splunk, 400, `{"code":10}`, "@acknowledgment"},
-		{Splunk, 400, `{"code":28}`, "@acknowledgment"},
-		{Splunk, 200, `{"code":17}`, "@health-check-check-the-url"},
-		{Splunk, 404, "", "@whole-of-services-collector-event"},
-		{Splunk, 503, `{"text":"Server is busy","code":9}`, "@hec-code-9-server-busy"},
-		{Elastic, 200, `{"errors":false,"items":[]}`, "@for-each-record"},
-		{Elastic, 200, login, "@web-page"},
-		{Elastic, 400, `{"message":"Request must contain the osd-xsrf header."}`, "@kibana-or-opensearch-dashboards"},
-		{Elastic, 401, "Unauthorized", "@opensearch-needs-username-and-password-file"},
-		{Elastic, 403, `{"error":{"type":"cluster_block_exception"}}`, "@remove-the-block"},
-		{Loki, 260, "", "@blocks-this-tenant"},
-		{Loki, 200, login, "@web-page"},
-		{Loki, 200, "ready", "@loki-answers-204"},
-		{Loki, 401, "no org id\n", "@set-tenant"},
-		{Loki, 404, "404 page not found", "@whole-of-loki-api-v1-push"},
+		{Splunk, 400, `{"code":10}`, "acknowledgment"},
+		{Splunk, 400, `{"code":28}`, "acknowledgment"},
+		{Splunk, 200, `{"code":17}`, "health check; check the url"},
+		{Splunk, 404, "", "full path /services/collector/event"},
+		{Splunk, 503, `{"text":"Server is busy","code":9}`, "(HEC code 9: Server is busy)"},
+		{Elastic, 200, `{"errors":false,"items":[]}`, "for each record"},
+		{Elastic, 200, login, "web page"},
+		{Elastic, 400, `{"message":"Request must contain the osd-xsrf header."}`, "this is Kibana or OpenSearch Dashboards"},
+		{Elastic, 401, "Unauthorized", "OpenSearch needs username and password_file"},
+		{Elastic, 403, `{"error":{"type":"cluster_block_exception"}}`, "remove the block"},
+		{Loki, 260, "", "blocks this tenant"},
+		{Loki, 200, login, "web page"},
+		{Loki, 200, "ready", "responds with 204"},
+		{Loki, 401, "no org id\n", "set tenant"},
+		{Loki, 404, "404 page not found", "full path /loki/api/v1/push"},
 	} {
 		t.Run(fmt.Sprint(c.kind, c.status), func(t *testing.T) {
 			f := setup(t, audit.Options{})
@@ -90,9 +90,9 @@ func TestResponsesThatConfirm(t *testing.T) {
 func TestAdviceNamesHowTheSinkLogsIn(t *testing.T) {
 	t.Parallel()
 	for want, s := range map[string]Sink{
-		"@neither-a-token-file":         {},
-		"@whole-value-of-authorization": {Secret: secret("a"), TokenHeader: "Authorization"},
-		"@their-permissions":            {Secret: secret("a"), Username: "u"},
+		"neither a token_file":         {},
+		"whole value of Authorization": {Secret: secret("a"), TokenHeader: "Authorization"},
+		"their permissions":            {Secret: secret("a"), Username: "u"},
 	} {
 		contains(t, (&httpTransport{Sink: s}).adviceFor(401), want)
 	}
@@ -124,7 +124,7 @@ func TestReasonsHideSecrets(t *testing.T) {
 			url, _ := serve(t, func(string, http.Header) (int, string) { return 500, "refused " + c.echo + " here" })
 			c.Kind, c.Target = HTTP, url+c.Target
 			f.prepare(c.Sink)
-			f.wantFailure("@status-500-refused-hidden-here")
+			f.wantFailure("status 500 (refused [hidden] here)")
 		})
 	}
 }
@@ -149,7 +149,7 @@ func TestErrorsOmitTheURL(t *testing.T) {
 			t.Cleanup(server.Close)
 			f.prepare(Sink{Kind: HTTP, Target: server.URL + "/hunter2?key=hunter2"})
 			f.wantFailure("")
-			contains(t, f.messages.String(), "@if-receiver-expects-tls-begin-url")
+			contains(t, f.messages.String(), "expects TLS")
 			equal(t, strings.Contains(f.messages.String(), "hunter2"), false)
 		})
 	}

@@ -25,7 +25,7 @@ func TestTooLargeBatchesAreSplit(t *testing.T) {
 	must(t, f.drive())
 	equal(t, got.String(), f.text(1))
 	f.add(1, strings.Repeat("k", 1000))
-	f.wantFailure("@record-103-rejected-status-413")
+	f.wantFailure("record 103 is rejected: status 413")
 }
 
 func TestBatchesThatTimeOutAreSplit(t *testing.T) {
@@ -125,10 +125,10 @@ func TestSkipEndsAtAFaultOfTheSetup(t *testing.T) {
 				}
 				f.prepare(Sink{Kind: kind, Target: url, SkipRejected: true})
 				for range 2 * rejections * maxSkipped {
-					f.wantFailure("@is-rejected")
+					f.wantFailure("is rejected")
 				}
 				equal(t, f.lost[causeRejected].Load(), maxSkipped)
-				contains(t, f.messages.String(), "@so-the-sink-waits")
+				contains(t, f.messages.String(), "stopped skipping")
 				mended.Store(true)
 				must(t, f.drive())
 				equal(t, strings.Count(got.String(), "release"), 5)
@@ -172,9 +172,9 @@ func TestRejectedRecordIsRetriedAlone(t *testing.T) {
 	})
 	f.add(100, "k")
 	f.prepare(Sink{Kind: HTTP, Target: url})
-	f.wantFailure("@record-1-is-rejected")
+	f.wantFailure("record 1 is rejected")
 	lines.Store(0)
-	f.wantFailure("@record-1-is-rejected")
+	f.wantFailure("record 1 is rejected")
 	equal(t, lines.Load(), 1)
 }
 
@@ -191,7 +191,7 @@ func TestRejectedRecord(t *testing.T) {
 	f.add(5, "k")
 	f.prepare(Sink{Kind: HTTP, Target: url})
 	for range 2 * rejections {
-		f.wantFailure("@record-7-is-rejected")
+		f.wantFailure("record 7 is rejected")
 	}
 	equal(t, got.String()+f.text(7), f.text(1))
 	f.save()

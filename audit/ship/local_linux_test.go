@@ -70,8 +70,8 @@ func TestStdoutEndsALineThatAFullDiskTore(t *testing.T) {
 	must(t, err)
 	f.o.Stdout = out
 	f.prepare(Sink{Kind: Stdout})
-	f.wantFailure("@no-space")
-	f.wantFailure("@no-space")
+	f.wantFailure("no space")
+	f.wantFailure("no space")
 	must(t, syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, "size=1m"), f.drive())
 	got, err := os.ReadFile(out.Name())
 	must(t, err)

@@ -55,7 +55,7 @@ func TestSettingsThatWouldLoseRecords(t *testing.T) {
 	s, err := Configure(Loki, Settings{URL: "https://localhost/otlp/v1/logs/"}, nil, Host{})
 	must(t, err) // a node with this configuration has always started
 	contains(t, fmt.Sprint(s.Warning), "use /loki/api/v1/push")
-	for index, want := range map[string]string{"index=main": "@one-index", "main,security": "@one-index", " security ": "<nil>"} {
+	for index, want := range map[string]string{"index=main": "one index", "main,security": "one index", " security ": "<nil>"} {
 		s, err := Configure(Splunk, Settings{URL: "https://localhost", TokenFile: "t", Index: index}, nil, Host{})
 		must(t, err)
 		contains(t, fmt.Sprint(s.Warning), want)

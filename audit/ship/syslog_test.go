@@ -131,7 +131,7 @@ func TestReceiverThatAnswersIsNotSyslog(t *testing.T) {
 	must(t, f.drive())
 	io.WriteString(accept(), "HTTP/1.1 400 Bad Request\r\n")
 	<-f.transport.(*syslogTransport).conn.ended
-	f.wantFailure("@not-syslog")
+	f.wantFailure("not syslog")
 }
 
 func TestSyslogMessages(t *testing.T) {

@@ -82,7 +82,7 @@ func TestFirstSeqAndHolds(t *testing.T) {
 	f.prepare(Sink{Kind: HTTP, Target: url, FirstSeq: 4, Hold: true})
 	held := Holds(f.o.Audit.Dir, append(f.o.Sinks, Sink{Name: "other"}))
 	equal(t, fmt.Sprint(held(3), held(4)), "[] [s]")
-	f.wantFailure("@log-ends-at-1")
+	f.wantFailure("log ends at 1")
 	f.add(5, "k")
 	must(t, f.drive())
 	equal(t, got.String(), f.text(4))

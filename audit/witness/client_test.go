@@ -19,8 +19,6 @@ import (
 	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const (
@@ -73,21 +71,21 @@ func TestAnswersThatAreNoCosignature(t *testing.T) {
 		want   string
 		is     error
 	}{
-		{3, 200, "", "@no-valid-cosignature", nil},
-		{3, 200, "<html>welcome</html>", "@no-valid-cosignature", nil},
-		{3, 200, cosign(signer(2), text), "@by-the-configured-key", nil},
-		{3, 200, cosign(signer(1), strings.Replace(text, "\n7\n", "\n8\n", 1)), "@no-valid-cosignature", nil},
-		{3, 200, "x\n\n" + cosign(signer(1), text), "@no-valid-cosignature", nil},
-		{3, 200, strings.Repeat("x", 1<<20), "@longer-than-16-kib", nil},
-		{3, 307, "", "@not-followed", nil},
+		{3, 200, "", "no valid cosignature", nil},
+		{3, 200, "<html>welcome</html>", "no valid cosignature", nil},
+		{3, 200, cosign(signer(2), text), "by the configured key", nil},
+		{3, 200, cosign(signer(1), strings.Replace(text, "\n7\n", "\n8\n", 1)), "no valid cosignature", nil},
+		{3, 200, "x\n\n" + cosign(signer(1), text), "no valid cosignature", nil},
+		{3, 200, strings.Repeat("x", 1<<20), "longer than 16 KiB", nil},
+		{3, 307, "", "not followed", nil},
 		{3, 403, "", "status 403", ErrUnregistered},
 		{3, 404, strings.Repeat("x", 1<<20), "status 404", ErrUnregistered},
 		{3, 409, "5\n", "size 5", nil},
 		{3, 409, "-5\n", "status 409", nil},
 		{3, 409, "9223372036854775807\n", "status 409", nil},
-		{3, 422, "", "@consistency", ErrInconsistent},
+		{3, 422, "", "consistency", ErrInconsistent},
 		{0, 422, "", "status 422", nil},
-		{3, 500, "\x1b[2J\xff" + strings.Repeat("x", 500), "@status-500-1b-2j-ff", nil},
+		{3, 500, "\x1b[2J\xff" + strings.Repeat("x", 500), `status 500: "\x1b[2J\xff`, nil},
 	} {
 		w := serve(t, func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/elsewhere" {
@@ -99,7 +97,7 @@ func TestAnswersThatAreNoCosignature(t *testing.T) {
 		})
 		_, err := w.AddCheckpoint(t.Context(), c.old, nil, []byte(signed))
 		_, conflict := errors.AsType[*Conflict](err)
-		if err == nil || !wording.Says(t, err.Error(), c.want) || len(err.Error()) > 200 || conflict != (c.body == "5\n") ||
+		if err == nil || !strings.Contains(err.Error(), c.want) || len(err.Error()) > 200 || conflict != (c.body == "5\n") ||
 			errors.Is(err, ErrInconsistent) != (c.is == ErrInconsistent) || errors.Is(err, ErrUnregistered) != (c.is == ErrUnregistered) {
 			t.Errorf("%d %.40q: %v, want %q", c.status, c.body, err, c.want)
 		}
@@ -115,7 +113,7 @@ func TestAnAnswerThatNeverEndsIsGivenUp(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), timeout/100)
 	defer cancel()
-	if _, err := w.AddCheckpoint(ctx, 0, nil, []byte(signed)); err == nil || !wording.Says(t, err.Error(), "@in-time") {
+	if _, err := w.AddCheckpoint(ctx, 0, nil, []byte(signed)); err == nil || !strings.Contains(err.Error(), "in time") {
 		t.Error(err)
 	}
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func must[T any](v T, err error) T {
@@ -137,18 +136,18 @@ func TestReceiptsThatDoNotHold(t *testing.T) {
 	statement, shorter := must(SignStatement(&l.AuditTree, l.signer)), l.AuditTree
 	shorter.Size--
 	for want, receipt := range map[string][]byte{
-		"@it-is-no-receipt":            []byte("hello"),
-		"@empty-lines-were-lost":       bytes.ReplaceAll(l.receipt(2), []byte("\n\n"), []byte("\n")),
-		"@no-key-for-this-log":         newLog("c", 3).receipt(2),
-		"@not-signed-by-the-key":       newLog("a", 3).receipt(2),
-		"@checkpoint-was-changed":      bytes.Replace(l.receipt(2), []byte("\na\n7\n"), []byte("\na\n8\n"), 1),
-		"@or-its-proof-was-changed":    with(l.lines[3], statement),
-		"@belongs-to-another":          with(l.lines[2], must(SignStatement(&shorter, l.signer))),
-		"@by-key-of-another-log":       with(l.lines[2], must(SignStatement(&l.AuditTree, other.signer))),
-		"@no-statement-of-a-tree":      with(l.lines[2], []byte(l.Checkpoint)),
-		"@placeholder-for-one-that-wa": l.receipt(6),
+		"isn't a receipt":                 []byte("hello"),
+		"lost its empty lines":            bytes.ReplaceAll(l.receipt(2), []byte("\n\n"), []byte("\n")),
+		"no key for this log":             newLog("c", 3).receipt(2),
+		"not signed by the key":           newLog("a", 3).receipt(2),
+		"checkpoint was changed":          bytes.Replace(l.receipt(2), []byte("\na\n7\n"), []byte("\na\n8\n"), 1),
+		"or its proof was changed":        with(l.lines[3], statement),
+		"belongs to another":              with(l.lines[2], must(SignStatement(&shorter, l.signer))),
+		"by the key of another log":       with(l.lines[2], must(SignStatement(&l.AuditTree, other.signer))),
+		"statement has an unknown format": with(l.lines[2], []byte(l.Checkpoint)),
+		"placeholder for a lost record":   l.receipt(6),
 	} {
-		if _, err := trust.OpenReceipt(receipt); err == nil || !wording.Says(t, err.Error(), want) {
+		if _, err := trust.OpenReceipt(receipt); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -202,21 +201,21 @@ func TestBadFilesAreRefusedWithoutQuotes(t *testing.T) {
 	l := newLog("a", 1)
 	check := func(err error, want string) {
 		t.Helper()
-		if err == nil || !wording.Says(t, err.Error(), want) || strings.Contains(err.Error(), "secret") {
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 	for text, want := range map[string]string{
-		"secret": "@line-1-unknown-keyword", "log secret": "@line-1-invalid-log", "quorum secret": "@names-no-witness", "log " + l.Key: "@no-quorum",
-		"#\n\u00a0\v\nquorum none": "@key-of-no-log", "log " + l.Key + "\nlog " + newLog("a", 2).Key + "\nquorum none": "@two-keys",
+		"secret": "line 1: unknown keyword", "log secret": "line 1: invalid log", "quorum secret": "names no witness", "log " + l.Key: "no quorum",
+		"#\n\u00a0\v\nquorum none": "no audit log keys", "log " + l.Key + "\nlog " + newLog("a", 2).Key + "\nquorum none": "two keys",
 	} {
 		_, err := ParseTrust([]byte(text))
 		check(err, want)
 	}
 	_, err := must(ParseTrust(FormatTrust(listOf(l)))).OpenReceipt(append(l.receipt(1), l.receipt(2)...))
-	check(err, "@has-2-receipts")
+	check(err, "contains 2 receipts")
 	unsigned, _, _ := strings.Cut(l.Checkpoint, "—")
-	for text, want := range map[string]string{"": "@no-signed", "secret": "@no-signed", unsigned: "@no-signed", l.Checkpoint + "\nsecret": "number 1"} {
+	for text, want := range map[string]string{"": "no signed", "secret": "no signed", unsigned: "no signed", l.Checkpoint + "\nsecret": "number 1"} {
 		_, err := ParseCheckpoints([]byte(text))
 		check(err, want)
 	}

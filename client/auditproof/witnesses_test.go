@@ -11,7 +11,6 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestQuorumIsOneThatEveryNodeCanMeet(t *testing.T) {
@@ -26,13 +25,13 @@ func TestQuorumIsOneThatEveryNodeCanMeet(t *testing.T) {
 	// Each node has a letter for each witness; - is none, ? a silent node, and ! one that was removed.
 	for _, c := range []struct{ nodes, enough, tooFew, comment string }{
 		{"- -", "-", "", ""},
-		{"a", "a", "-", "@ask-its"},
+		{"a", "a", "-", "ask its"},
 		{"ab ab", "ab", "a b", ""},
 		{"abc cba", "ab bc", "a", ""},
 		{"ab ac", "a", "bc", ""},
-		{"a b", "a b", "-", "@any-one"},
-		{"a -", "-", "", "@some-nodes-have-no-witness"},
-		{"a ?", "a", "-", "@node-n1-did-not-answer"},
+		{"a b", "a b", "-", "any one"},
+		{"a -", "-", "", "Some nodes have no witness"},
+		{"a ?", "a", "-", `Node "n1" did not answer`},
 		{"! a", "a", "-", ""},
 	} {
 		var logs wire.AuditLogs
@@ -54,7 +53,7 @@ func TestQuorumIsOneThatEveryNodeCanMeet(t *testing.T) {
 		}
 		text := FormatTrust(logs)
 		trust, err := ParseTrust(text)
-		if err != nil || !wording.Says(t, string(text), c.comment) {
+		if err != nil || !strings.Contains(string(text), c.comment) {
 			t.Fatalf("%s: %v\n%s", c.nodes, err, text)
 		}
 		policy, _ := trust.Policy("n0")

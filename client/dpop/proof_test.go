@@ -20,7 +20,6 @@ import (
 	gojose "github.com/go-jose/go-jose/v4"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 type object = map[string]any
@@ -103,34 +102,34 @@ func TestParseRefuses(t *testing.T) {
 		want   string
 	}{
 		"none":               {nil, "missing"},
-		"two":                {slices.Repeat(good, 2), "@more-than-once"},
-		"two, joined":        {[]string{good[0] + ", " + good[0]}, "@segments"},
+		"two":                {slices.Repeat(good, 2), "more than one"},
+		"two, joined":        {[]string{good[0] + ", " + good[0]}, "segments"},
 		"too long":           {proof(nil, object{"jti": strings.Repeat("j", MaxProof)}), "8 KiB"},
 		"no typ":             {proof(object{"typ": nil}, nil), "typ"},
 		"an access token":    {proof(object{"typ": "at+jwt"}, nil), "typ"},
 		"alg none":           {proof(object{"alg": "none"}, nil), "alg"},
-		"a MAC":              {proof(object{"alg": "HS256", "jwk": object{"kty": "oct", "k": "AAAA"}}, nil), "@alg-is-not-one"},
-		"ML-DSA":             {proof(object{"alg": "ML-DSA-44"}, nil), "@alg-is-not-one"},
-		"alg of another key": {proof(object{"alg": "ES384"}, nil), "@not-for-this-use"},
+		"a MAC":              {proof(object{"alg": "HS256", "jwk": object{"kty": "oct", "k": "AAAA"}}, nil), "alg is not one of"},
+		"ML-DSA":             {proof(object{"alg": "ML-DSA-44"}, nil), "alg is not one of"},
+		"alg of another key": {proof(object{"alg": "ES384"}, nil), "can't be used for this operation"},
 		"crit":               {proof(object{"crit": []string{"x"}}, nil), "crit"},
-		"no jwk":             {proof(object{"jwk": nil}, nil), "@no-jwk"},
-		"jwk as text":        {proof(object{"jwk": "key"}, nil), "@its-jwk"},
-		"a private key":      {proof(object{"jwk": gojose.JSONWebKey{Key: key}}, nil), "@private"},
+		"no jwk":             {proof(object{"jwk": nil}, nil), "no jwk"},
+		"jwk as text":        {proof(object{"jwk": "key"}, nil), "its jwk"},
+		"a private key":      {proof(object{"jwk": gojose.JSONWebKey{Key: key}}, nil), "private"},
 		"a key to encrypt":   {proof(object{"jwk": gojose.JSONWebKey{Key: key.Public(), Use: "enc"}}, nil), "use"},
-		"another's key":      {proof(object{"jwk": gojose.JSONWebKey{Key: other.Public()}}, nil), "@has-not-signed"},
-		"no jti":             {proof(nil, object{"jti": nil, "JTI": "1"}), "@needs-the-claims"},
-		"no htm":             {proof(nil, object{"htm": nil}), "@needs-the-claims"},
-		"no htu":             {proof(nil, object{"htu": nil}), "@needs-the-claims"},
-		"no iat":             {proof(nil, object{"iat": nil}), "@needs-the-claims"},
-		"iat as text":        {proof(nil, object{"iat": "1"}), "@is-a-number"},
-		"nonce as a number":  {proof(nil, object{"nonce": 1}), "@are-strings"},
-		"htm twice":          {[]string{signed(nil, encode(`{"jti":"1","htm":"PUT","htm":"GET","htu":"`+url+`","iat":1}`))}, "@one-json-object"},
+		"another's key":      {proof(object{"jwk": gojose.JSONWebKey{Key: other.Public()}}, nil), "signature doesn't match"},
+		"no jti":             {proof(nil, object{"jti": nil, "JTI": "1"}), "needs the claims"},
+		"no htm":             {proof(nil, object{"htm": nil}), "needs the claims"},
+		"no htu":             {proof(nil, object{"htu": nil}), "needs the claims"},
+		"no iat":             {proof(nil, object{"iat": nil}), "needs the claims"},
+		"iat as text":        {proof(nil, object{"iat": "1"}), "is a number"},
+		"nonce as a number":  {proof(nil, object{"nonce": 1}), "are strings"},
+		"htm twice":          {[]string{signed(nil, encode(`{"jti":"1","htm":"PUT","htm":"GET","htu":"`+url+`","iat":1}`))}, "one JSON object"},
 		"htm in lower case":  {proof(nil, object{"htm": "get"}), "htm"},
 		"another URL":        {proof(nil, object{"htu": url + "/"}), "htu"},
 		"no ath":             {proof(nil, object{"ath": nil}), "ath"},
 		"another ath":        {proof(nil, object{"ath": TokenHash("other")}), "ath"},
 	} {
-		if p, err := Parse(Request{c.proofs, "GET", url, "token"}); p != nil || !errors.Is(err, ErrProof) || !wording.Says(t, err.Error(), c.want) {
+		if p, err := Parse(Request{c.proofs, "GET", url, "token"}); p != nil || !errors.Is(err, ErrProof) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}

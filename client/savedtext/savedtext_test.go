@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // utf16Of encodes text as UTF-16, as Windows tools do.
@@ -36,13 +34,13 @@ func TestDecode(t *testing.T) {
 		}
 	}
 	for raw, want := range map[string]string{
-		"a\x00b":               "@binary",
-		"\x1f\x8b\x08\x00\x00": "@binary",
-		"one\ntwo M\xfcller":   "@line-2-column-6-character-not",
+		"a\x00b":               "binary",
+		"\x1f\x8b\x08\x00\x00": "binary",
+		"one\ntwo M\xfcller":   "line 2, column 6: a character is not in UTF-8",
 		"\xff\xfea\x00b":       "truncated",
-		"\xff\xfe\x00\xd8":     "@binary",
+		"\xff\xfe\x00\xd8":     "binary",
 	} {
-		if got, err := Decode([]byte(raw)); err == nil || !wording.Says(t, err.Error(), want) {
+		if got, err := Decode([]byte(raw)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %q, %v, want %s", raw, got, err, want)
 		}
 	}
@@ -127,27 +125,27 @@ func TestJSONMistake(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`{"a": 1}`: "", " [1, {}]\n": "", `{"a":1,"a":2}`: "", `"x"`: "",
-		"{\n  \"role\": \"clerk\",\n}\n": "@line-3-column-1-comma-before",
-		"[1, 2,]":                        "@line-1-column-7-comma-before",
-		"{“a”: 1}":                       "@line-1-column-2-curly-quote",
-		"{\"a\": “b”}":                   "@line-1-column-7-curly-quote",
-		"{'a': 1}":                       "@line-1-column-2-strings-need",
-		"{\n# x\n\"a\": 1}":              "@line-2-column-1-json-no-comments",
-		"{\"a\": 1":                      "@it-ends-too-early",
-		"{\"a\": \"b":                    "@it-ends-too-early",
-		"":                               "@it-is-empty",
-		"{\"a\": \"b\nc\"}":              "@line-1-column-9-quote-missing",
-		"{\"a\": True}":                  "@line-1-column-7-write-true",
-		"{a: 1}":                         "@line-1-column-2-names",
-		"{\"a\": 1 \"b\": 2}":            "@line-1-column-9-comma",
+		"{\n  \"role\": \"clerk\",\n}\n": "line 3, column 1: remove the trailing comma before }",
+		"[1, 2,]":                        "line 1, column 7: remove the trailing comma before ]",
+		"{“a”: 1}":                       "line 1, column 2: replace the curly quote",
+		"{\"a\": “b”}":                   "line 1, column 7: replace the curly quote",
+		"{'a': 1}":                       "line 1, column 2: strings need double quotes",
+		"{\n# x\n\"a\": 1}":              "line 2, column 1: JSON doesn't allow comments",
+		"{\"a\": 1":                      "it ends too early",
+		"{\"a\": \"b":                    "it ends too early",
+		"":                               "it is empty",
+		"{\"a\": \"b\nc\"}":              "line 1, column 9: a quote is missing, or a line break",
+		"{\"a\": True}":                  "line 1, column 7: true, false, and null",
+		"{a: 1}":                         "line 1, column 2: names and strings need double quotes",
+		"{\"a\": 1 \"b\": 2}":            "line 1, column 9: a comma or a colon is missing",
 		"{\"a\" 1}":                      "line 1, column 6: ",
-		"{} {}":                          "@line-1-column-4-unexpected-data",
-		"{\"a\": \"b\tc\"}":              "@line-1-column-9-tab-in-string",
-		"{\"a\": \"M\xfcller\"}":         "@line-1-column-9-character-not",
-		"{\"a\": canary}":                "@line-1-column-7-names-and-strings",
+		"{} {}":                          "line 1, column 4: unexpected data",
+		"{\"a\": \"b\tc\"}":              "line 1, column 9: a tab in a string",
+		"{\"a\": \"M\xfcller\"}":         "line 1, column 9: a character is not in UTF-8",
+		"{\"a\": canary}":                "line 1, column 7: names and strings",
 	} {
 		got := DescribeJSONError([]byte(text))
-		if (want == "") != (got == "") || !wording.Says(t, got, want) || strings.Contains(got, "canary") {
+		if (want == "") != (got == "") || !strings.Contains(got, want) || strings.Contains(got, "canary") {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}

@@ -23,7 +23,6 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/verify"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // The tests here run on the clock of testing/synctest, against an issuer in memory that can misbehave. Those with
@@ -219,7 +218,7 @@ func want(t *testing.T, v *verify.Verifier, token string, want error, scopes ...
 
 func mentions(t *testing.T, err error, text string) {
 	t.Helper()
-	if err == nil || !wording.Says(t, err.Error(), text) {
+	if err == nil || !strings.Contains(err.Error(), text) {
 		t.Errorf("got %v, want an error with %q", err, text)
 	}
 }

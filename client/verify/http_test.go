@@ -11,7 +11,6 @@ import (
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/verify"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // request returns a request with headers, given as names and values in turn.
@@ -41,7 +40,7 @@ func served(t *testing.T, h http.Handler, r *http.Request, status int, texts ...
 		t.Errorf("got %d %q, %s; want %d", w.Code, w.Body, challenges, status)
 	}
 	for _, text := range texts {
-		if !wording.Says(t, challenges+"$", text) {
+		if !strings.Contains(challenges+"$", text) {
 			t.Errorf("got %s, want %s", challenges, text)
 		}
 	}
@@ -63,7 +62,7 @@ func TestChallenges(t *testing.T) {
 		served(t, h, request("GET", "/", auth, "Bearer "+good, auth, "Bearer "+good), 400, `error="invalid_request"`)
 		served(t, h, request("GET", "/", auth, "Bearer "+i.token(object{"aud": "x"})), 401, realm+`, error="invalid_token"$`)
 		served(t, h, request("GET", "/", auth, "Bearer sgo.AAAA"), 401, `error="invalid_token"`, "opaque")
-		served(t, h, request("GET", "/", auth, "DPoP "+good), 401, realm, "@send-it-as-bearer")
+		served(t, h, request("GET", "/", auth, "DPoP "+good), 401, realm, "with the Bearer scheme")
 		served(t, guarded(v, "read", "admin"), request("GET", "/", auth, "Bearer "+good), 403, realm+`, error="insufficient_scope"`, `scope="read admin"$`)
 
 		r := request("GET", "/")
@@ -120,7 +119,7 @@ func TestDPoP(t *testing.T) {
 			r := c.get(nil)
 			served(t, guarded(v), r, 200)
 			sleep(time.Minute)
-			served(t, guarded(v), r, 401, invalid, "@used-before")
+			served(t, guarded(v), r, 401, invalid, "used before")
 			sleep(time.Second)
 			served(t, guarded(v), r, 401, "use_dpop_nonce")
 			if claims := must(v.VerifyRequest(httptest.NewRecorder(), c.get(nil))); claims.KeyThumbprint != c.Thumbprint() {
@@ -132,21 +131,21 @@ func TestDPoP(t *testing.T) {
 			served(t, v.Require()(guarded(v, "admin")), c.get(nil), 403, `DPoP realm=`, "insufficient_scope")
 		},
 		"both schemes are offered": func(t *testing.T, i *issuer, v *verify.Verifier, _ holder) {
-			served(t, guarded(v), request("GET", "/"), 401, "@bearer-realm-api-orders-dpop-realm")
+			served(t, guarded(v), request("GET", "/"), 401, `Bearer realm="api://orders" | DPoP realm="api://orders", algs="ES256 `)
 			served(t, guarded(v), request("GET", "/", "Authorization", "Bearer "+i.token()), 200)
 		},
 		"bound_sent_as_bearer": func(t *testing.T, i *issuer, v *verify.Verifier, c holder) {
 			r := c.get(nil)
-			served(t, guarded(i.verifier()), r, 401, "@bearer-realm", "@checks-no-proofs")
+			served(t, guarded(i.verifier()), r, 401, "Bearer realm=", "doesn't check proofs")
 			r.Header.Set("Authorization", "Bearer "+c.token)
 			served(t, guarded(v), r, 401, "DPoP realm=", `error="invalid_token"`)
 			want(t, v, c.token, verify.BadProof)
 		},
 		"unbound, with a proof": func(t *testing.T, i *issuer, v *verify.Verifier, c holder) {
-			served(t, guarded(v), holder{c.Prover, i.token()}.get(nil), 401, "@send-it-as-bearer")
+			served(t, guarded(v), holder{c.Prover, i.token()}.get(nil), 401, "with the Bearer scheme")
 		},
 		"stolen": func(t *testing.T, i *issuer, v *verify.Verifier, c holder) {
-			served(t, guarded(v), holder{i.holder().Prover, c.token}.get(nil), 401, invalid, "@another-key")
+			served(t, guarded(v), holder{i.holder().Prover, c.token}.get(nil), 401, invalid, "isn't signed by the key")
 			served(t, guarded(v), request("GET", "/orders", "Authorization", "DPoP "+c.token), 401, invalid, "missing")
 		},
 		"proof_of_other_request": func(t *testing.T, i *issuer, v *verify.Verifier, c holder) {
@@ -217,7 +216,7 @@ func TestBehindGateway(t *testing.T) {
 		h = guarded(i.verifier(verify.BehindGateway("X-Signet-Token")))
 		served(t, h, request("GET", "/", "Authorization", "DPoP sgo.AAAA", "X-Signet-Token", bound), 200)
 		served(t, h, request("GET", "/", "Authorization", "Bearer "+bound), 401, `realm="api://orders"$`)
-		served(t, h, request("GET", "/", "X-Signet-Token", bound, "X-Signet-Token", bound), 400, "@more-than-once")
+		served(t, h, request("GET", "/", "X-Signet-Token", bound, "X-Signet-Token", bound), 400, "more than one")
 		served(t, h, request("GET", "/", "X-Signet-Token", i.token(object{"exp": 1})), 401, "invalid_token")
 	})
 }

@@ -134,14 +134,14 @@ func TestKeysOutlastAnOutage(t *testing.T) {
 		cause  string
 	}{
 		"hangs":           {hang, "deadline"},
-		"sealed":          {respond(503, `{"code":"sealed"}`), "@answered-503-sealed"},
+		"sealed":          {respond(503, `{"code":"sealed"}`), "status 503 sealed"},
 		"a proxy's 404":   {respond(404, "no route"), "status 404"},
-		"a page":          {respond(200, "<html>"), "@not-a-jwks"},
-		"no keys":         {respond(200, "{}"), "@not-a-jwks"},
-		"a kid twice":     {respond(200, string(jose.AppendJWKS(nil, other, other))), "@same-kid"},
-		"a secret":        {respond(200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`), "@private-or-symmetric"},
-		"too many keys":   {respond(200, `{"keys":[`+strings.Repeat("1,", 1000)+`1]}`), "@at-most-1000"},
-		"too long":        {respond(200, strings.Repeat(" ", 4<<20+1)), "@longer-than-4-mib"},
+		"a page":          {respond(200, "<html>"), "must be a JWKS"},
+		"no keys":         {respond(200, "{}"), "must be a JWKS"},
+		"a kid twice":     {respond(200, string(jose.AppendJWKS(nil, other, other))), "same kid"},
+		"a secret":        {respond(200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`), "private or symmetric"},
+		"too many keys":   {respond(200, `{"keys":[`+strings.Repeat("1,", 1000)+`1]}`), "at most 1000"},
+		"too long":        {respond(200, strings.Repeat(" ", 4<<20+1)), "longer than 4 MiB"},
 		"a redirect":      {http.RedirectHandler(issuerURL+"/elsewhere", http.StatusFound).ServeHTTP, "status 302"},
 		"a forged detail": {respond(500, `{"code":"a\nb"}`), "status 500"},
 	} {
@@ -226,8 +226,8 @@ func TestDeletedIssuerLosesItsKeys(t *testing.T) {
 func TestDiscovery(t *testing.T) {
 	t.Parallel()
 	for body, cause := range map[string]string{
-		`{"issuer":"https://other.example","jwks_uri":"https://other.example/jwks.json"}`: "@is",
-		`{"issuer":"` + issuerURL + `","jwks_uri":"http://signet.example/jwks.json"}`:     "@loopback",
+		`{"issuer":"https://other.example","jwks_uri":"https://other.example/jwks.json"}`: `is "https://other.example"`,
+		`{"issuer":"` + issuerURL + `","jwks_uri":"http://signet.example/jwks.json"}`:     "loopback",
 		`{"issuer":"` + issuerURL + `"}`:                                                  "jwks_uri",
 		`<html>`:                                                                          "discovery document",
 	} {
@@ -255,7 +255,7 @@ func TestDiscovery(t *testing.T) {
 			i.publish()
 			sleep(300 * time.Second)
 			want(t, v, i.token(), verify.UnknownKey)
-			mentions(t, v.Ready(t.Context()), "@shared-secret")
+			mentions(t, v.Ready(t.Context()), "shared secret")
 		})
 	})
 }

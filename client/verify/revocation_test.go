@@ -145,7 +145,7 @@ func TestUntrustedCertificateIsNoOutage(t *testing.T) {
 			return i.RoundTrip(r)
 		})}
 		v := i.verifier(verify.HTTPClient(client), verify.CheckRevocation(verify.Revocation{RoleID: "role", SecretID: "secret", WhenDown: verify.Accept, URL: "https://internal.example/introspect"}))
-		mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "@unknown-authority")
+		mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "unknown authority")
 	})
 }
 
@@ -155,9 +155,9 @@ func TestRevocationWithASignetToken(t *testing.T) {
 		v := i.verifier(verify.CheckRevocation(verify.Revocation{Token: func(context.Context) (string, error) { return token, failure }, WhenDown: verify.Accept}))
 		want(t, v, i.token(), nil)
 		token = "sgt.\ngood"
-		mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "@not-a-token")
+		mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "didn't return a valid token")
 		failure = errors.New("the login failed")
-		mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "@the-login-failed")
+		mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "the login failed")
 		i.answer("", respond(503, ""))
 		want(t, v, i.token(), nil)
 	})
@@ -183,8 +183,8 @@ func TestAnAddressThatNeverRespondedIsNoOutage(t *testing.T) {
 			inBubble(t, func(t *testing.T, i *issuer) {
 				i.answer(introspect, c.answer)
 				v := i.viaInternalAddress(c.url)
-				mentions(t, v.Ready(t.Context()), "@set-revocation-url")
-				mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "@set-revocation-url")
+				mentions(t, v.Ready(t.Context()), "set Revocation.URL")
+				mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "set Revocation.URL")
 				i.answer(introspect, nil)
 				if err := v.Ready(t.Context()); err != nil {
 					t.Error(err)

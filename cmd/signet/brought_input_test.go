@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const (
@@ -76,41 +75,41 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		want        string
 	}{
 		// A secret in the place of a file or a name.
-		{"key restore " + backup, "", 2, "@not-its-content"},
-		{"key restore web " + backup, "", 2, "@too-many-arguments-2"},
-		{"key restore backup=@file", "", 2, "@not-its-content"},
-		{"key restore @file", "", 2, "@without-the"},
-		{"key import web " + private + " --type ed25519", "", 2, "@not-shown"},
-		{"key import web --type ed25519 -- " + private, "", 2, "@not-its-content"},
-		{`wrapping wrap {"password":"canary"}`, "", 2, "@not-its-content"},
+		{"key restore " + backup, "", 2, "not the file's content"},
+		{"key restore web " + backup, "", 2, "too many arguments"},
+		{"key restore backup=@file", "", 2, "not the file's content"},
+		{"key restore @file", "", 2, "without the @"},
+		{"key import web " + private + " --type ed25519", "", 2, "(not shown)"},
+		{"key import web --type ed25519 -- " + private, "", 2, "not the file's content"},
+		{`wrapping wrap {"password":"canary"}`, "", 2, "not the file's content"},
 		{"wrapping wrap user=a password=canary", "", 2, "password=…"},
-		{"key read sgb." + strings.Repeat(canaryBody, 5), "", 2, "@sgb-not-shown"},
-		{"key list sgw." + canaryBody, "", 2, "@sgw-not-shown"},
+		{"key read sgb." + strings.Repeat(canaryBody, 5), "", 2, "sgb.(not shown)"},
+		{"key list sgw." + canaryBody, "", 2, "sgw.(not shown)"},
 		{"key read -tsgw.canary", "", 2, "unknown shorthand flag"},
 
 		// Vault's spelling.
 		{"secrets enable -path=x transit", "", 2, "signet mount"},
-		{"auth move a b", "", 2, "@mount-move-with-auth-path"},
-		{"wrapping unwrap", "", 2, "@is-unwrap"},
+		{"auth move a b", "", 2, "mount move, with auth/PATH"},
+		{"wrapping unwrap", "", 2, "is: signet unwrap"},
 		{"token create -wrap-ttl=120", "", 2, "is: --wrap-ttl"},
 		{"key list -path=x", "", 2, "is: --mount"},
 		{"key list -format=json", "", 2, "is: --output"},
 		{"key create a --convergent_encryption", "", 2, "is: --convergent"},
 		{"key create a derived=true", "", 2, "--derived=…"},
 		{"mount enable -path=x transit", "", 2, "signet mount enable PATH"},
-		{"key read team/eu/web", "", 2, "@web-mount-team-eu"},
+		{"key read team/eu/web", "", 2, "web --mount team/eu"},
 		{"approle read ci/deploy", "", 2, "deploy --mount ci"},
-		{"key read web --mount auth/ci", "", 1, "@not-path-of-transit-engine"},
-		{"decrypt box - --context dGVuYW50", "vault:v1:a+/A", 0, "@context-looks-like-base64"},
-		{"encrypt nope -", "x", 1, "@no-key-named-nope"},
+		{"key read web --mount auth/ci", "", 1, "not the path of a transit engine"},
+		{"decrypt box - --context dGVuYW50", "vault:v1:a+/A", 0, "--context looks like base64"},
+		{"encrypt nope -", "x", 1, "no key named nope"},
 
 		// Unset variables.
-		{"token role write ci --token-type=", "", 2, "@it-is-empty"},
-		{"approle write ci --token-type=", "", 2, "@it-is-empty"},
-		{"token create --type=", "", 2, "@it-is-empty"},
-		{"encrypt box - --context=", "x", 2, "@context-is-empty"},
-		{"unwrap --field=", table, 2, "@it-is-empty"},
-		{"unwrap --creation-path=", table, 2, "@it-is-empty"},
+		{"token role write ci --token-type=", "", 2, "the value is empty"},
+		{"approle write ci --token-type=", "", 2, "the value is empty"},
+		{"token create --type=", "", 2, "the value is empty"},
+		{"encrypt box - --context=", "x", 2, "--context is empty"},
+		{"unwrap --field=", table, 2, "the value is empty"},
+		{"unwrap --creation-path=", table, 2, "the value is empty"},
 
 		// Wrapping tokens.
 		{"unwrap --field text", table, 0, "two\nlines\n"},
@@ -118,15 +117,15 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		{"unwrap", "data: null\nwrap_info:\n  accessor: a\n  token: " + someWrappingToken + "\n  ttl: 120\n", 0, "lines"},
 		{"unwrap", strings.ReplaceAll(table, "\n", "\r"), 0, "lines"},
 		{"unwrap", "```json\n{\"token\": \"" + someWrappingToken + "\"}\n```\n", 0, "lines"},
-		{"unwrap", table + table, 2, "@more-than-one"},
-		{"unwrap", someWrappingToken[:20] + "\n" + someWrappingToken[20:], 2, "@more-than-one"},
-		{"unwrap", "token     sgt." + canaryBody + "\naccessor  a\n", 2, "@not-wrapped"},
-		{"unwrap", "sgs." + canaryBody, 2, "@not-wrapped"},
+		{"unwrap", table + table, 2, "more than one"},
+		{"unwrap", someWrappingToken[:20] + "\n" + someWrappingToken[20:], 2, "more than one"},
+		{"unwrap", "token     sgt." + canaryBody + "\naccessor  a\n", 2, "not wrapped"},
+		{"unwrap", "sgs." + canaryBody, 2, "not wrapped"},
 		{"approle login id", table, 2, "--wrapped"},
 		{"approle login id", someWrappingToken, 1, "--wrapped"},
 		{"approle login id", "sgs." + canaryBody, 1, "--mount"},
 		{"login", table, 1, "signet unwrap"},
-		{"wrapping wrap -", `{"canary":1,"canary":2}`, 2, "@duplicate-name"},
+		{"wrapping wrap -", `{"canary":1,"canary":2}`, 2, "duplicate name"},
 		{"wrapping wrap -", `{"a":"canary",}`, 2, "line 1, column"},
 
 		// Saved output in the place of a ciphertext or signature.
@@ -134,17 +133,17 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		{"decrypt box -", "\ufeff\"vault:v1:a+/A\"\r\n", 0, "hello"},
 		{"decrypt box -", `{"data":{"ciphertext":"vault:v1:a+/A","key_version":1}}`, 0, "hello"},
 		{"rewrap box -", "Key  Value\n---  -----\nciphertext  vault:v1:a+/A\nkey_version  1\n", 0, "vault:v2:"},
-		{"decrypt box -", `["vault:v1:a+/A","vault:v1:AAAA"]`, 1, "@more-than-one-ciphertext"},
-		{"decrypt box -", "\x80\x81", 1, "@a-ciphertext-is-text"},
+		{"decrypt box -", `["vault:v1:a+/A","vault:v1:AAAA"]`, 1, "more than one ciphertext"},
+		{"decrypt box -", "\x80\x81", 1, "a ciphertext is text"},
 		{"verify web - --signature-file INPUT", "{\n\"signature\": \"vault:v1:a+/A\"\n}", 0, "valid"},
 
 		// The wrong file.
 		{"key import web - --type ed25519", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 2, "--public"},
-		{"key import web - --type ed25519 --public", "-----BEGIN CERTIFICATE-----\n", 2, "@openssl-x509-pubkey"},
+		{"key import web - --type ed25519 --public", "-----BEGIN CERTIFICATE-----\n", 2, "openssl x509 -pubkey"},
 		{"key import web - --type ed25519 --public", "ssh-ed25519 AAAA", 2, "damaged or incomplete"},
-		{"key import web - --type ed25519 --public", "\x30\x82\x80", 2, "@inform-der"},
-		{"key csr web --template -", "\x30\x82\x80", 2, "@inform-der"},
-		{"key import web - --type ed25519", strings.Repeat("x", 1<<15), 2, "@is-it-the-right-file"},
+		{"key import web - --type ed25519 --public", "\x30\x82\x80", 2, "-inform DER"},
+		{"key csr web --template -", "\x30\x82\x80", 2, "-inform DER"},
+		{"key import web - --type ed25519", strings.Repeat("x", 1<<15), 2, "is it the right file?"},
 	} {
 		name := filepath.Join(t.TempDir(), "input")
 		if err := os.WriteFile(name, []byte(c.stdin), 0o600); err != nil {
@@ -161,7 +160,7 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		var out strings.Builder
 		code := run(args, stdin, &out, &out)
 		_ = stdin.Close()
-		if code != c.code || !wording.Says(t, out.String(), c.want) || strings.Contains(out.String(), "canary") {
+		if code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "canary") {
 			t.Errorf("%.60q: exit %d, want %d and %q: %.200s", c.line, code, c.code, c.want, &out)
 		}
 	}
@@ -170,7 +169,7 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 func TestEndlessInputToSignIsRefused(t *testing.T) {
 	cannedServer(t)
 	var out strings.Builder
-	if code := run([]string{"sign", "web", "/dev/zero"}, nil, &out, &out); code != cli.ExitUsage || !wording.Says(t, out.String(), "@is-it-the-right-file") {
+	if code := run([]string{"sign", "web", "/dev/zero"}, nil, &out, &out); code != cli.ExitUsage || !strings.Contains(out.String(), "is it the right file?") {
 		t.Errorf("exit %d: %s", code, &out)
 	}
 }

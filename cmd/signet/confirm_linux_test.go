@@ -15,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // At a terminal, a person learns what a command would widen, replace or lose, and can stop it.
@@ -69,18 +68,18 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	}
 	for _, c := range []struct{ args, names, word string }{
 		{"profile write app p --ttl 5m", "widens subject", "p"},
-		{"auth jwt role write ci --bound-claim ref=b --bound-subject=", "@no-longer-bind-bound-claims-id", "ci"},
+		{"auth jwt role write ci --bound-claim ref=b --bound-subject=", "no longer bind bound_claims.id, bound_subject;", "ci"},
 		{client, "grant_types, redirect_uris", "shop"},
-		{login + " --claim org=red", "@at-the-client-org", "shop"},
-		{"issuer config app --rotation-period 30d", "@imported-key-registered", "app"},
-		{"apply -f role.hcl", "@role-job-may-widen-access", "yes"},
-		{"issuer rotate app", "@imported-key-registered", "app"},
+		{login + " --claim org=red", "at the client: org", "shop"},
+		{"issuer config app --rotation-period 30d", "imported key registered", "app"},
+		{"apply -f role.hcl", `+ role "job"  ! may widen access`, "yes"},
+		{"issuer rotate app", "imported key registered", "app"},
 	} {
 		for _, answer := range []struct {
 			typed string
 			code  int
 		}{{"no", cli.ExitUsage}, {c.word, 0}} { // the second question shows that the first command changed nothing
-			if question, _, asked := strings.Cut(signet(c.args, answer.typed, typedIn, answer.code), "to continue"); !asked || !wording.Says(t, question, c.names) {
+			if question, _, asked := strings.Cut(signet(c.args, answer.typed, typedIn, answer.code), "to continue"); !asked || !strings.Contains(question, c.names) {
 				t.Errorf("signet %s asks: %s", c.args, question)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const dashKid = "-rBHUFvYNiTjbwwtzHif9bAYyyQCCYS7Yv_OB90iSG0"
@@ -52,7 +51,7 @@ func TestQuotedFlagsAreNotPositionalArgument(t *testing.T) {
 func TestDashValuesAmongFlags(t *testing.T) {
 	t.Setenv("SIGNET_ADDR", "ftp://") // this invalid address keeps the commands from sending requests
 	t.Setenv("SIGNET_FORMAT", "")
-	const parsed = "@signet-addr-is"
+	const parsed = "SIGNET_ADDR is"
 	for line, want := range map[string]string{
 		"issuer compromise acme KID --dry-run":         parsed,
 		"issuer compromise -o json acme --dry-run KID": parsed,
@@ -62,25 +61,25 @@ func TestDashValuesAmongFlags(t *testing.T) {
 		"token lookup --accessor KID":                  parsed,
 		"jwt revoke acme --jti KID":                    parsed,
 		"jwt verify acme KID":                          parsed,
-		"issuer compromise acme KID --dryrun":          "@unknown-flag-dryrun",
-		"issuer compromise acme --dryrun KID":          "@unknown-flag-dryrun",
+		"issuer compromise acme KID --dryrun":          "unknown flag: --dryrun",
+		"issuer compromise acme --dryrun KID":          "unknown flag: --dryrun",
 		"issuer compromise acme KID -dry-run":          "unknown shorthand flag: 'd'",
-		"issuer compromise acme KID -o":                "@flag-needs-an-argument",
+		"issuer compromise acme KID -o":                "flag needs an argument",
 		"issuer compromise acme KID -oyaml":            "yaml",
 		"issuer compromise acme kid KID":               "unknown shorthand flag",
-		"issuer compromise acme -ojson":                "@kid-is-missing",
-		"issuer compromise acme -abc":                  "@then-then-the-arguments",
-		"operator snapshot save --sha256":              "@unknown-flag",
+		"issuer compromise acme -ojson":                "KID is missing",
+		"issuer compromise acme -abc":                  "last, after --",
+		"operator snapshot save --sha256":              "unknown flag",
 		"operator snapshot save -Force":                "unknown shorthand flag",
 		"key create -type=ed25519":                     "unknown shorthand flag",
 		"operator snapshot save -address=":             "unknown shorthand flag",
 		"key read -sgt.canary":                         "unknown shorthand flag",
 		"key read -tsgt.canary":                        "unknown shorthand flag",
-		"profile write acme -fprofile.json":            "@name-is-missing",
+		"profile write acme -fprofile.json":            "NAME is missing",
 	} {
 		var out strings.Builder
 		code := run(strings.Fields(strings.ReplaceAll(line, "KID", dashKid)), nil, &out, &out)
-		if code != cli.ExitUsage || !wording.Says(t, out.String(), want) || strings.Contains(out.String(), "canary") {
+		if code != cli.ExitUsage || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "canary") {
 			t.Errorf("%s: exit %d, want %q: %s", line, code, want, &out)
 		}
 	}

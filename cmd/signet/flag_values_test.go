@@ -10,7 +10,6 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // parseFlags runs a command line without the command's action, and returns the command.
@@ -85,13 +84,13 @@ func TestAmbiguousFlagValues(t *testing.T) {
 		{"client write a c --redirect-uri com.example:/cb?ids=1,a:2", 0, "redirect-uri", `["com.example:/cb?ids=1,a:2"]`, "repeat --redirect-uri"},
 		{"jwt sign a p --claim roles=a,b", 0, "claim", `["roles=a,b"]`, ""},
 		{"jwt sign a p --claim a=1,b=2", 0, "claim", `["a=1,b=2"]`, "repeat --claim"},
-		{"token create --renewable false", 2, "renewable", "true", "@write-renewable-true-or-renewable-false"},
-		{"key delete web --now No", 2, "now", "false", "@now-takes-its-value-after"},
-		{"key read --public false", 0, "public", "true", "@word-after-argument"},
+		{"token create --renewable false", 2, "renewable", "true", "write --renewable=true or --renewable=false"},
+		{"key delete web --now No", 2, "now", "false", "--now takes its value after ="},
+		{"key read --public false", 0, "public", "true", "the next word is treated as an argument"},
 		{"key read --public -- false", 0, "public", "true", ""},
 	} {
 		cmd, code, said := parseFlags(strings.Fields(c.line)...)
-		if value := cmd.Flag(c.flag).Value.String(); code != c.code || value != c.value || !wording.Says(t, said, c.said) || c.said == "" && said != "" {
+		if value := cmd.Flag(c.flag).Value.String(); code != c.code || value != c.value || !strings.Contains(said, c.said) || c.said == "" && said != "" {
 			t.Errorf("%s: exit %d, value %s, %q", c.line, code, value, said)
 		}
 	}

@@ -53,7 +53,7 @@ func TestLoginScript(t *testing.T) {
 			return bareEnvironment(env)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"daemon": daemonCommand, "trim": trimCommand, "code": codeCommand, "says": saysCommand,
+			"daemon": daemonCommand, "trim": trimCommand, "code": codeCommand,
 			"certificates": certificatesCommand, "node": nodeCommand, "until": untilCommand,
 			// jwt FILE CLAIMS writes a JWT as GitHub's token service answers, and sets $JWT to it.
 			"jwt": func(ts *testscript.TestScript, _ bool, args []string) {

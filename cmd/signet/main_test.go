@@ -24,7 +24,6 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestMain(m *testing.M) {
@@ -39,7 +38,7 @@ func TestScript(t *testing.T) {
 		Condition: tierCondition,
 		Setup:     bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"answer": answerCommand, "scheme": schemeCommand, "code": codeCommand, "says": saysCommand,
+			"answer": answerCommand, "scheme": schemeCommand, "code": codeCommand,
 		},
 	})
 }
@@ -52,7 +51,7 @@ func TestDaemonScript(t *testing.T) {
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"daemon": daemonCommand, "node": nodeCommand, "reserve": reserveCommand, "until": untilCommand, "trim": trimCommand,
-			"code": codeCommand, "says": saysCommand, "wrappingkey": wrappingKeyCommand,
+			"code": codeCommand, "wrappingkey": wrappingKeyCommand,
 		},
 	})
 }
@@ -137,18 +136,6 @@ func codeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	if strings.Contains(ts.ReadFile("stderr"), "goroutine ") {
 		ts.Fatalf("it panicked")
-	}
-}
-
-// saysCommand checks that the last command printed the message that KEY names in testdata/wording.txt:
-//
-//	says stdout|stderr @KEY
-func saysCommand(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 || !strings.HasPrefix(args[1], "@") {
-		ts.Fatalf("usage: says stdout|stderr @KEY")
-	}
-	if !wording.Says(ts, ts.ReadFile(args[0]), args[1]) {
-		ts.Fatalf("%s doesn't have the message %s", args[0], args[1])
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // runLine runs a command line, in which ~ is a space, with only the given settings of Signet and Vault.
@@ -34,52 +33,52 @@ func runLine(t *testing.T, line string, settings ...string) (code int, output st
 
 func TestNearMissesOfCommandLines(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const parsed = "@signet-addr-is-ftp"
+	const parsed = "SIGNET_ADDR is ftp://"
 	for line, want := range map[string]string{
-		"write transit/keys/web type=ed25519": "@see-key-help",
-		"write team/eu/encrypt/web":           "@see-encrypt-help",
-		"write -f transit/keys/web":           "@the-vault-command-works-too",
-		"read auth/ci/role/web/role-id":       "@see-approle-help",
+		"write transit/keys/web type=ed25519": "see signet key --help",
+		"write team/eu/encrypt/web":           "see signet encrypt --help",
+		"write -f transit/keys/web":           "the vault command works too",
+		"read auth/ci/role/web/role-id":       "see signet approle --help",
 		"list":                                "signet key list",
-		"kv get secret/db":                    "@no-kv-engine",
-		"lease revoke -prefix auth/approle":   "@no-leases",
-		"audit enable file":                   "@always-on",
+		"kv get secret/db":                    "no KV engine",
+		"lease revoke -prefix auth/approle":   "no leases",
+		"audit enable file":                   "always on",
 		"token capabilities transit/keys":     "signet policy check",
-		"vault status":                        "@leave-out-the-word-vault",
+		"vault status":                        "leave out the word vault",
 		"key help":                            "signet key --help",
-		"key-list":                            "@mean-key-list",
-		"key~list":                            "@mean-key-list",
+		"key-list":                            "mean: signet key list",
+		"key~list":                            "mean: signet key list",
 
-		"status -address=https://a":                          "@the-variable-signet-addr",
-		"-address=https://a key list":                        "@the-variable-signet-addr",
-		"key list --token canary":                            "@the-variable-signet-token",
-		"status -tls-skip-verify":                            "@always-checked",
-		"key read web -json":                                 "@output-json",
-		"login -method=oidc role=staff":                      "@use-the-flag-role",
-		"login --role staff":                                 "@needs-a-method",
-		"login --method cert --jwt-file f":                   "@does-not-apply-to-method-cert",
-		"login --method cert -":                              "@reads-nothing-from-stdin",
+		"status -address=https://a":                          "the variable SIGNET_ADDR",
+		"-address=https://a key list":                        "the variable SIGNET_ADDR",
+		"key list --token canary":                            "the variable SIGNET_TOKEN",
+		"status -tls-skip-verify":                            "always checked",
+		"key read web -json":                                 "--output json",
+		"login -method=oidc role=staff":                      "use the flag --role",
+		"login --role staff":                                 "needs a --method",
+		"login --method cert --jwt-file f":                   "does not apply to the method cert",
+		"login --method cert -":                              "method doesn't read from stdin",
 		"auth enable -path=ci jwt":                           parsed,
 		"auth jwt login":                                     "signet login --method",
-		"write auth/jwt/role/ci":                             "@see-auth-jwt-help",
-		"auth jwt role write a token_ttl=1":                  "@as-a-flag-ttl",
+		"write auth/jwt/role/ci":                             "see signet auth jwt --help",
+		"auth jwt role write a token_ttl=1":                  "as a flag: --ttl=",
 		"auth oidc config write --oidc-client-secret=canary": "is: --oidc-client-secret-file",
 		"login -method=userpass":                             "signet approle login",
 		"token create -orphan":                               "is: --orphan",
 		"token create --policies=a":                          "is: --policy",
 		"key list -output=json":                              "is: --output",
-		"--deleted key list":                                 "@flags-follow-the-whole-name",
+		"--deleted key list":                                 "flags after the full command name",
 		"-o json key list":                                   parsed,
-		"key list —output json":                              "@type-it-again-output",
-		"key list –o json":                                   "@type-it-again-o",
-		"operator snapshot save —help":                       "@type-it-again-help",
-		"key list --output\u00a0json":                        "@word-3-after-invisible-character-u-00a0",
-		"key list --output “json”":                           "@a-typographic-quote",
-		"key list --de\u2011leted":                           "@a-typographic-dash",
+		"key list —output json":                              "type it again: --output",
+		"key list –o json":                                   "type it again: -o",
+		"operator snapshot save —help":                       "type it again: --help",
+		"key list --output\u00a0json":                        "word 3 after signet has an invisible character (U+00A0)",
+		"key list --output “json”":                           "a typographic quote",
+		"key list --de\u2011leted":                           "a typographic dash",
 		"application block a --reason —output":               parsed,
 		"operator snapshot save -- —help":                    parsed,
 	} {
-		if code, out := runLine(t, line, "SIGNET_ADDR=ftp://"); code != cli.ExitUsage || !wording.Says(t, out, want) || strings.Contains(out, "canary") {
+		if code, out := runLine(t, line, "SIGNET_ADDR=ftp://"); code != cli.ExitUsage || !strings.Contains(out, want) || strings.Contains(out, "canary") {
 			t.Errorf("%s: exit %d, want %q: %s", line, code, want, out)
 		}
 	}
@@ -92,22 +91,22 @@ func TestNearMissesOfCommandLines(t *testing.T) {
 
 func TestNearMissesOfTheAddress(t *testing.T) {
 	for address, want := range map[string]string{
-		"127.0.0.1:8200":                        "@for-a-development-server",
-		"tcp://127.0.0.1:8200":                  "@begin-it-with",
+		"127.0.0.1:8200":                        "for a development server: https://127.0.0.1:8200",
+		"tcp://127.0.0.1:8200":                  "start the address with https://",
 		"https://127.0.0.1:8200/v1":             "/v1 or /ui: https://127.0.0.1:8200\n",
 		"https://127.0.0.1:8200/ui/#/audit":     "/v1 or /ui: https://127.0.0.1:8200\n",
-		"https://ann:canary@127.0.0.1:8200":     "@leave-out-user-and-password",
+		"https://ann:canary@127.0.0.1:8200":     "remove the user and password",
 		"https://127.0.0.1:1 https://127.0.0.2": "commas",
 		"https://127.0.0.1:port":                "SCHEME://HOST:PORT",
-		"http://0.0.0.0:8200":                   "@is-for-listening",
+		"http://0.0.0.0:8200":                   "is a listen address",
 	} {
-		if code, out := runLine(t, "status", "SIGNET_ADDR="+address); code != cli.ExitUsage || !wording.Says(t, out, want) || strings.Contains(out, "canary") {
+		if code, out := runLine(t, "status", "SIGNET_ADDR="+address); code != cli.ExitUsage || !strings.Contains(out, want) || strings.Contains(out, "canary") {
 			t.Errorf("%s: exit %d, want %q: %s", address, code, want, out)
 		}
 	}
 	// Without a token, nothing is sent to the default address.
 	_, out := runLine(t, "key list", "VAULT_ADDR=https://127.0.0.1:1", "VAULT_TOKEN=canary")
-	if !wording.Says(t, out, "@warning-vault-addr-set") || !wording.Says(t, out, "@hint-vault-token-set") || strings.Contains(out, "canary") {
+	if !strings.Contains(out, "warning: VAULT_ADDR is set, but") || !strings.Contains(out, "hint: VAULT_TOKEN is set, but") || strings.Contains(out, "canary") {
 		t.Errorf("with Vault's variables: %s", out)
 	}
 }

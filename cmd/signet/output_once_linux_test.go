@@ -12,7 +12,6 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // serveSecrets serves responses that contain one-time secrets.
@@ -55,7 +54,7 @@ func TestOneTimeSecretOnStdoutFailure(t *testing.T) {
 			args := append(strings.Fields(command), "-o", format)
 			var stderr bytes.Buffer
 			code := run(args, null, full, &stderr)
-			if said := stderr.String(); code != cli.ExitError || !wording.Says(t, said, "@no-space-left") || !strings.Contains(said, advice) || strings.Contains(said, "start again") || strings.Contains(said, "canary") {
+			if said := stderr.String(); code != cli.ExitError || !strings.Contains(said, "no space left") || !strings.Contains(said, advice) || strings.Contains(said, "start again") || strings.Contains(said, "canary") {
 				t.Errorf("%s: exit code %d\n%s", args, code, said)
 			}
 			person, screened := ptytest.Open(t)

@@ -21,7 +21,7 @@ func TestStreams(t *testing.T) {
 		Dir:   "testdata/stream",
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"daemon": daemonCommand, "code": codeCommand, "says": saysCommand, "forge": forgeCommand,
+			"daemon": daemonCommand, "code": codeCommand, "forge": forgeCommand,
 		},
 	})
 }

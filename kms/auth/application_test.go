@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestBlockedApplication(t *testing.T) {
@@ -143,7 +142,7 @@ func TestApplicationOperations(t *testing.T) {
 	remove := func() error {
 		return n.Auth.DeleteApplication(t.Context(), n.Call(n.Root, "DELETE", "identity/applications/web"), "web")
 	}
-	if err := remove(); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), "@roles-name") {
+	if err := remove(); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "still has roles") {
 		t.Errorf("deleted while roles name it: %v", err)
 	}
 	text, _ := n.SecretID("r1", approle.SecretIDRequest{})
@@ -201,7 +200,7 @@ func TestQuotasByApplication(t *testing.T) {
 		t.Error("the first two requests should be allowed")
 	}
 	for _, token := range tokens["a"] {
-		if err := ask(token); !errors.Is(err, errs.RateLimited) || !wording.Says(t, err.Error(), "@of-this-application") {
+		if err := ask(token); !errors.Is(err, errs.RateLimited) || !strings.Contains(err.Error(), "of this application") {
 			t.Errorf("a third request of one application: %v", err)
 		}
 	}

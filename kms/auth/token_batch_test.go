@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func batchRequest() auth.TokenRequest {
@@ -85,7 +84,7 @@ func TestBatchTokensNeedTheirLevel(t *testing.T) {
 		return c
 	}
 	_, _, created := n.Auth.CreateToken(t.Context(), older(n.RootCall("auth/token/create")), batchRequest())
-	if !errors.Is(created, errs.ClusterLevel) || !wording.Says(t, created.Error(), "@batch-tokens") {
+	if !errors.Is(created, errs.ClusterLevel) || !strings.Contains(created.Error(), "batch tokens") {
 		t.Errorf("create: %v", created)
 	}
 	if err := n.Core.Identify(older(n.Begin("GET", "auth/token/lookup-self", "127.0.0.1")), token); !errors.Is(err, errs.InvalidToken) {

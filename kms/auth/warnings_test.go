@@ -12,7 +12,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // Granting a policy that does not exist gives a warning with the policy's name. Granting an
@@ -61,7 +60,7 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 			}
 		}
 		c := n.RootCall("x")
-		if err := do(c, []string{"real", "gone", "lost"}); err != nil || len(c.Warned(errs.Normal)) != 1 || !wording.Says(t, c.Warned(errs.Normal)[0], "@no-policy-of-name-gone-lost") {
+		if err := do(c, []string{"real", "gone", "lost"}); err != nil || len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], `no policy named "gone", "lost";`) {
 			t.Errorf("%s: %v, warnings %q", label, err, c.Warned(errs.Normal))
 		}
 	}

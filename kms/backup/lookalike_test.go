@@ -8,8 +8,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestOtherFilesAreNamed(t *testing.T) {
@@ -24,19 +22,19 @@ func TestOtherFilesAreNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, data := range map[string]string{
-		"@it-is-empty":       "",
-		"@a-tombstones-file": tombstonesStart + `","format_version":1}`,
-		"@an-error-response": `{"errors":["permission denied"]}`,
-		"@it-was-unpacked":   string(unpacked),
-		"@in-base64":         base64.StdEncoding.EncodeToString(raw),
-		"@converted-as-text": "\xff\xfe\x1f\x00\x8b\x00\x08\x00\x00\x00\x00\x00",
-		"@snapshot-of-vault": string(pack(t, []file{{fileMeta, `{"Version":1}`, 0o644}})),
+		"is empty":           "",
+		"a tombstones file":  tombstonesStart + `","format_version":1}`,
+		"API error response": `{"errors":["permission denied"]}`,
+		"it was unpacked":    string(unpacked),
+		"in base64":          base64.StdEncoding.EncodeToString(raw),
+		"converted as text":  "\xff\xfe\x1f\x00\x8b\x00\x08\x00\x00\x00\x00\x00",
+		"snapshot of Vault":  string(pack(t, []file{{fileMeta, `{"Version":1}`, 0o644}})),
 	} {
-		if _, err := all(strings.NewReader(data)); !errors.Is(err, ErrFormat) || !wording.Says(t, err.Error(), want) {
+		if _, err := all(strings.NewReader(data)); !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	if _, err := ReadTombstones(bytes.NewReader(raw), nil); !errors.Is(err, ErrTombstones) || !wording.Says(t, err.Error(), "@the-backup-itself") {
+	if _, err := ReadTombstones(bytes.NewReader(raw), nil); !errors.Is(err, ErrTombstones) || !strings.Contains(err.Error(), "the backup instead") {
 		t.Errorf("a backup as tombstones: %v", err)
 	}
 }

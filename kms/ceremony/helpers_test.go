@@ -20,7 +20,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -135,7 +134,7 @@ func (f *fixture) withoutAuditLog(step func(*node.Call) error) {
 
 func (f *fixture) wantError(err, want error, text string) {
 	f.T.Helper()
-	if !errors.Is(err, want) || !wording.Says(f.T, err.Error(), text) {
+	if !errors.Is(err, want) || !strings.Contains(err.Error(), text) {
 		f.T.Errorf("got %v, want %s with %q", err, errs.Code(want), text)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -13,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -57,14 +57,14 @@ func TestBadRekeyRequests(t *testing.T) {
 		{`{"secret_shares":256}`, errs.BadRequest, ""},
 		{`{"secret_threshold":5}`, errs.BadRequest, "threshold"},
 		{`{"secret_threshold":1}`, errs.BadRequest, "threshold"},
-		{`{"verification":"some"}`, errs.BadRequest, "@one-of-none-receipt-threshold-all"},
-		{`{"verification":"none","require_verification":true}`, errs.BadRequest, "@one-of-threshold-all"},
-		{`{"verification":"receipt","require_verification":true}`, errs.BadRequest, "@one-of-threshold-all"},
-		{`{"backup":true}`, errs.Unsupported, "@never-stores"},
-		{`{"Backup":true}`, errs.Unsupported, "@never-stores"},
-		{`{"stored_shares":1}`, errs.Unsupported, "@never-stores"},
-		{`{"pgp_keys":["a","b"]}`, errs.BadRequest, "@2-pgp-keys-for-4-shares"},
-		{`{"pgp_keys":["a","b","c","d"]}`, errs.BadRequest, "@pgp-key-1"},
+		{`{"verification":"some"}`, errs.BadRequest, "one of none, receipt, threshold, all"},
+		{`{"verification":"none","require_verification":true}`, errs.BadRequest, "one of threshold, all"},
+		{`{"verification":"receipt","require_verification":true}`, errs.BadRequest, "one of threshold, all"},
+		{`{"backup":true}`, errs.Unsupported, "never stores"},
+		{`{"Backup":true}`, errs.Unsupported, "never stores"},
+		{`{"stored_shares":1}`, errs.Unsupported, "never stores"},
+		{`{"pgp_keys":["a","b"]}`, errs.BadRequest, "2 PGP keys for 4 shares"},
+		{`{"pgp_keys":["a","b","c","d"]}`, errs.BadRequest, "PGP key 1"},
 	} {
 		req := rekeyOf("")
 		f.Succeeds(json.Unmarshal([]byte(c.change), &req))
@@ -100,7 +100,7 @@ func TestAnUndeliveredResponseIsKeptForItsSender(t *testing.T) {
 	gone, disconnect := context.WithCancel(t.Context())
 	disconnect()
 	// A client that leaves before the commit causes no switch.
-	f.wantError(errOf(f.Ceremony.SubmitOldShare(gone, f.holder(), last)), errs.Busy, "@nothing-was-changed")
+	f.wantError(errOf(f.Ceremony.SubmitOldShare(gone, f.holder(), last)), errs.Busy, "nothing was changed")
 	f.wantGeneration(1)
 
 	var lost []string
@@ -112,7 +112,7 @@ func TestAnUndeliveredResponseIsKeptForItsSender(t *testing.T) {
 		lost = f.track(out.Keys...)
 		f.wantGeneration(2)
 	}
-	if !wording.Says(t, f.serverLog(), "@send-last-old-share-to-node-again") {
+	if !strings.Contains(f.serverLog(), "send the last old share to this node again") {
 		t.Error("the server log does not say how to get the shares")
 	}
 	for _, other := range []wire.CeremonyShare{shareOf("", last.Nonce), shareOf(f.shares[0], last.Nonce), shareOf(f.shares[2], last.Nonce), {Key: last.Key}} {
@@ -163,7 +163,7 @@ func TestLeaderRefusesASwitchThatNobodyWaitsFor(t *testing.T) {
 	f.Succeeds(err)
 	for _, sender := range []string{f.Core.Store.Identity().NodeID, "unreachable"} {
 		_, err = f.Core.Replica.AnswerPeer(t.Context(), sender, "rekey", late)
-		if err == nil || !wording.Says(t, err.Error(), "@still-waits") {
+		if err == nil || !strings.Contains(err.Error(), "still in progress") {
 			t.Errorf("from %s: got %v", sender, err)
 		}
 		f.wantGeneration(1)
@@ -206,5 +206,5 @@ func TestRekeyNeedsTheWrappingProvider(t *testing.T) {
 	f.Succeeds(f.Close())
 	f.Open() // without the provider
 	f.unseal(fresh[:3])
-	f.wantError(errOf(f.Ceremony.StartRekey(t.Context(), f.holder(), rekeyOf(""))), errs.BadRequest, "@this-nodes-configuration-lacks")
+	f.wantError(errOf(f.Ceremony.StartRekey(t.Context(), f.holder(), rekeyOf(""))), errs.BadRequest, "this node's configuration lacks")
 }

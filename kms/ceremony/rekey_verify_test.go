@@ -57,7 +57,7 @@ func TestTheLastProofSwitches(t *testing.T) {
 func TestBadProofs(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.wantError(errOf(f.verify("", "")), errs.CeremonyNonce, "@no-rekey-is-in-progress")
+	f.wantError(errOf(f.verify("", "")), errs.CeremonyNonce, "no rekey is in progress")
 	dealt, cancelled := f.deal(wire.VerifyAll)
 	f.wantError(f.Ceremony.CancelRekey(t.Context(), f.holder(), cancelOf(cancelled[0], "")), errs.ShareGeneration, "")
 	f.Succeeds(f.Ceremony.CancelRekey(t.Context(), f.holder(), cancelOf(f.shares[2], dealt.VerificationNonce)))
@@ -70,9 +70,9 @@ func TestBadProofs(t *testing.T) {
 	f.wantError(errOf(f.verify("", nonce)), errs.BadRequest, "'key'")
 	f.wantError(errOf(f.verify(fresh[0], nonce)), errs.ShareRepeated, "share 1")
 	f.wantError(errOf(f.verify(cancelled[2], nonce)), errs.ShareWrong, "")
-	f.wantError(errOf(f.verify(f.shares[2], nonce)), errs.ShareGeneration, "@not-one-of-new-shares")
-	f.wantError(errOf(f.verify(fresh[2], dealt.Nonce)), errs.CeremonyNonce, "@use-the-verification-nonce")
-	f.wantError(errOf(f.Ceremony.SubmitOldShare(t.Context(), f.holder(), shareOf(f.shares[2], dealt.Nonce))), errs.BadRequest, "@already-handed-out")
+	f.wantError(errOf(f.verify(f.shares[2], nonce)), errs.ShareGeneration, "not one of the new shares")
+	f.wantError(errOf(f.verify(fresh[2], dealt.Nonce)), errs.CeremonyNonce, "use the verification nonce")
+	f.wantError(errOf(f.Ceremony.SubmitOldShare(t.Context(), f.holder(), shareOf(f.shares[2], dealt.Nonce))), errs.BadRequest, "already handed out")
 	f.withoutAuditLog(func(c *node.Call) error {
 		return errOf(f.Ceremony.SubmitNewShare(t.Context(), c, shareOf(fresh[2], nonce)))
 	})
@@ -105,7 +105,7 @@ func TestRefusedCancelCommitsNothing(t *testing.T) {
 func TestRestartVerification(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.wantError(errOf(f.restartVerification(f.shares[0], "")), errs.BadRequest, "@no-new-shares")
+	f.wantError(errOf(f.restartVerification(f.shares[0], "")), errs.BadRequest, "no new shares")
 	dealt, fresh := f.deal(wire.VerifyThreshold)
 	f.Succeeds(errOf(f.verify(fresh[0], dealt.VerificationNonce)))
 	f.wantError(errOf(f.restartVerification("", "")), errs.PermissionDenied, "")
@@ -113,7 +113,7 @@ func TestRestartVerification(t *testing.T) {
 	out, err := f.restartVerification(f.shares[0], dealt.VerificationNonce)
 	f.Succeeds(err)
 	f.wantRecord("sys/rekey/verify-restart", "nonce", dealt.Nonce, "share", "1")
-	f.wantError(errOf(f.verify(fresh[1], dealt.VerificationNonce)), errs.CeremonyNonce, "@restarted-by-caller-without-token")
+	f.wantError(errOf(f.verify(fresh[1], dealt.VerificationNonce)), errs.CeremonyNonce, "restarted by a caller without a token")
 	for _, share := range fresh[:3] {
 		f.wantGeneration(1)
 		f.Succeeds(errOf(f.verify(share, out.Nonce)))
@@ -137,7 +137,7 @@ func TestTheReceiptComesOnlyWithTheShares(t *testing.T) {
 			t.Errorf("the receipt is in %s", response)
 		}
 	}
-	f.wantError(errOf(f.restartVerification(f.shares[0], "")), errs.BadRequest, "@no-new-shares")
+	f.wantError(errOf(f.restartVerification(f.shares[0], "")), errs.BadRequest, "no new shares")
 	f.wantGeneration(1)
 	f.Succeeds(errOf(f.verify("", receipt)))
 	f.wantRecord("sys/rekey/finish", "verification", "receipt", "share", "")

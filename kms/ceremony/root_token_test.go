@@ -52,7 +52,7 @@ func TestBadRootRequests(t *testing.T) {
 	f := newFixture(t)
 	otp := strings.Repeat("x", credential.TokenLength)
 	for _, c := range []struct{ otp, key, text string }{
-		{otp[1:], "", "@otp-must-have"}, {otp + "x", "", "@otp-must-have"}, {otp, "AAAA", "@not-both"}, {"", "keybase:alice", "@pgp-key-keybase"}, {"", " ", "@pgp-key-it-is-empty"},
+		{otp[1:], "", "otp must have"}, {otp + "x", "", "otp must have"}, {otp, "AAAA", "not both"}, {"", "keybase:alice", "Keybase"}, {"", " ", "pgp_key: it is empty"},
 	} {
 		_, err := f.Ceremony.StartRoot(t.Context(), f.holder(), wire.GenerateRootRequest{OTP: wire.SecretOf(c.otp), PGPKey: c.key})
 		f.wantError(err, errs.BadRequest, c.text)
@@ -64,7 +64,7 @@ func TestRootTokenIsWithheldIfARekeyCommitsFirst(t *testing.T) {
 	f := newFixture(t)
 	f.Succeeds(errOf(f.Ceremony.StartRoot(t.Context(), f.holder(), wire.GenerateRootRequest{})))
 	encoded, err := f.Ceremony.CreateRootTokenAfter(t.Context(), f.holder(), func() { f.deal(wire.VerifyNone) })
-	f.wantError(err, errs.ShareGeneration, "@nobody-gets-the-token")
+	f.wantError(err, errs.ShareGeneration, "no root token was returned")
 	if encoded.Reveal() != "" {
 		t.Error("replaced shares produced a token")
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // either drives one kind of ceremony, for the rules that both kinds share.
@@ -88,7 +87,7 @@ func (e either) wantGiven(numbers ...int) {
 func (e either) wantEnded(nonce, how string) {
 	e.T.Helper()
 	if s := e.status(); s.Started || s.Nonce != "" || s.Progress != 0 ||
-		!strings.Contains(s.Previous, nonce+": ") || !wording.Says(e.T, s.Previous, how) {
+		!strings.Contains(s.Previous, nonce+": ") || !strings.Contains(s.Previous, how) {
 		e.T.Errorf("want %q, got %+v", how, s)
 	}
 	e.wantError(e.submit(e.holder(), e.shares[2], nonce), errs.CeremonyNonce, how)
@@ -142,9 +141,9 @@ func TestBadSharesAreNamedAndNotCounted(t *testing.T) {
 			want       error
 			text       string
 		}{
-			{good, "", errs.CeremonyNonce, "@nonce-is-missing"},
-			{good, nonce[1:], errs.CeremonyNonce, "@the-nonce-is-not"},
-			{nonce, good, errs.CeremonyNonce, "@nonce-holds-a-share"},
+			{good, "", errs.CeremonyNonce, "'nonce' is missing"},
+			{good, nonce[1:], errs.CeremonyNonce, "the nonce doesn't match"},
+			{nonce, good, errs.CeremonyNonce, "'nonce' contains a share"},
 			{" \n", nonce, errs.BadRequest, "'key'"},
 			{good[2:], nonce, errs.ShareLength, "94 characters"},
 			{"!" + good[1:], nonce, errs.ShareEncoding, "character 1"},
@@ -155,7 +154,7 @@ func TestBadSharesAreNamedAndNotCounted(t *testing.T) {
 			e.wantError(e.submit(e.holder(), c.key, c.nonce), c.want, c.text)
 			e.wantGiven(1)
 		}
-		e.wantError(e.tryStart(e.as(e.Root)), errs.CeremonyRunning, "@started-by-caller-without-token")
+		e.wantError(e.tryStart(e.as(e.Root)), errs.CeremonyRunning, "started by a caller without a token at 127.0.0.1")
 		e.Succeeds(e.submit(e.holder(), good, nonce))
 		e.wantEnded(nonce, "completed")
 	})
@@ -200,7 +199,7 @@ func TestATokenNeedsSudoAndTheCapability(t *testing.T) {
 
 func TestCancel(t *testing.T) {
 	forBothKinds(t, func(_ *testing.T, e either) {
-		const byHolder = "@cancelled-by-caller-without-token"
+		const byHolder = "cancelled by a caller without a token at 127.0.0.1"
 		e.Succeeds(e.cancel(e.holder(), "", "")) // nothing is running
 
 		nonce := e.start(e.holder()) // has seen neither a token nor a share
@@ -211,15 +210,15 @@ func TestCancel(t *testing.T) {
 		stale := nonce
 		nonce = e.start(e.as(e.Root))
 		e.wantError(e.submit(e.holder(), e.shares[0], stale), errs.CeremonyNonce, byHolder)
-		e.wantError(e.cancel(e.holder(), "", nonce), errs.PermissionDenied, "@one-of-the-current-shares")
+		e.wantError(e.cancel(e.holder(), "", nonce), errs.PermissionDenied, "one of the current shares")
 		e.wantError(e.cancel(e.as(e.Root), "", stale), errs.CeremonyNonce, "")
 		e.Succeeds(e.submit(e.holder(), e.shares[1], nonce))
 		e.Succeeds(e.cancel(e.as(e.Root), "", nonce))
-		e.wantEnded(nonce, "@cancelled-by-the-token-root")
+		e.wantEnded(nonce, `cancelled by the token "root"`)
 
 		nonce = e.start(e.holder())
 		e.Succeeds(e.submit(e.holder(), e.shares[0], nonce))
-		e.wantError(e.cancel(e.holder(), "", nonce), errs.PermissionDenied, "@one-of-the-current-shares")
+		e.wantError(e.cancel(e.holder(), "", nonce), errs.PermissionDenied, "one of the current shares")
 		e.wantError(e.cancel(e.holder(), "00", nonce), errs.ShareLength, "")
 		e.wantGiven(1)
 		e.Succeeds(e.cancel(e.holder(), e.shares[0], ""))
@@ -249,7 +248,7 @@ func TestSealingEndsACeremony(t *testing.T) {
 		nonce := e.start(e.holder())
 		e.Succeeds(e.submit(e.holder(), e.shares[0], nonce))
 		e.reseal(e.shares[:2])
-		e.wantEnded(nonce, "@ended-because-node-sealed")
+		e.wantEnded(nonce, "ended, because the node was sealed")
 		e.awaitEndRecord(nonce, "ended, because the node was sealed")
 	})
 }
@@ -260,7 +259,7 @@ func TestARekeyEndsTheCeremonyForARootToken(t *testing.T) {
 	nonce := e.start(e.holder())
 	e.Succeeds(e.submit(e.holder(), e.shares[0], nonce))
 	_, fresh := e.deal(wire.VerifyNone)
-	e.wantEnded(nonce, "@ended-because-rekey-replaced-shares")
+	e.wantEnded(nonce, "ended, because a rekey replaced the shares")
 	nonce = e.start(e.holder())
 	e.wantError(e.submit(e.holder(), e.shares[0], nonce), errs.ShareGeneration, "")
 	for _, share := range fresh[:3] {

@@ -19,7 +19,6 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // nestedIssuer creates an issuer with three profiles. Profiles "rsa" and "aes" each encrypt tokens
@@ -425,7 +424,7 @@ func TestLongNestedTokens(t *testing.T) {
 			}
 		}
 	}
-	if err := out[1].Err; err == nil || !wording.Says(t, err.Error(), "@when-it-is-encrypted") {
+	if err := out[1].Err; err == nil || !strings.Contains(err.Error(), "when it is encrypted") {
 		t.Error(err)
 	}
 }

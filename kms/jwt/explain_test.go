@@ -15,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // withAndWithoutExplain returns the verdict of ask for the options d. It then asks again with
@@ -105,22 +104,22 @@ func TestExplainListsEveryFailure(t *testing.T) {
 		want, message string
 	}{
 		{wrong, jwt.VerifyOptions{Profile: "narrow", Audience: "a", Scope: "s"},
-			"type:wrong_type issuer:wrong_issuer audience:wrong_audience time:expired profile:wrong_type revoked:revoked scopes:insufficient_scope", "@application-is-blocked"},
-		{withZeroSignature(wrong), jwt.VerifyOptions{Profile: "narrow", Audience: "a"}, "signature:bad_signature", "@does-not-match"},
+			"type:wrong_type issuer:wrong_issuer audience:wrong_audience time:expired profile:wrong_type revoked:revoked scopes:insufficient_scope", "application is blocked"},
+		{withZeroSignature(wrong), jwt.VerifyOptions{Profile: "narrow", Audience: "a"}, "signature:bad_signature", "does not match"},
 		{segment(wrong, 0, base64.RawURLEncoding.EncodeToString(bytes.Replace(mustPart(t, wrong, 0), []byte(`"alg":"`), []byte(`"alg":"HS256","x":"`), 1))),
-			jwt.VerifyOptions{}, "signature:bad_signature", "@alg-is-not-the-algorithm"},
-		{"QUOTED.QUOTED", jwt.VerifyOptions{}, "form:malformed", "@wrong-number-of-segments"},
-		{sign(`{"sub":"QUOTED"}`), jwt.VerifyOptions{}, "form:malformed", "@exp-is-missing"},
-		{sign(`{"QUOTED":1,"QUOTED":2}`), jwt.VerifyOptions{}, "form:malformed", "@the-payload"},
-		{sign(`{%s,"iat":1,"exp":%d}`, iss, later), jwt.VerifyOptions{MaxAge: time.Minute}, "time:expired", "@older-than-max-age"},
-		{sign(`{%s,"nbf":%d,"exp":%[2]d}`, iss, later), jwt.VerifyOptions{}, "time:not_yet_valid", "@in-the-future"},
-		{revoked, jwt.VerifyOptions{Audience: "a"}, "audience:wrong_audience revoked:revoked", "@this-token-was-revoked"},
-		{used, jwt.VerifyOptions{}, "single_use:replayed revoked:revoked", "@subject-or-client"},
-		{n.MustIssue("acme", "user:3"), jwt.VerifyOptions{}, "", "@requires-no-audience"},
+			jwt.VerifyOptions{}, "signature:bad_signature", "alg is not the algorithm"},
+		{"QUOTED.QUOTED", jwt.VerifyOptions{}, "form:malformed", "wrong number of segments"},
+		{sign(`{"sub":"QUOTED"}`), jwt.VerifyOptions{}, "form:malformed", "exp is missing"},
+		{sign(`{"QUOTED":1,"QUOTED":2}`), jwt.VerifyOptions{}, "form:malformed", "the payload"},
+		{sign(`{%s,"iat":1,"exp":%d}`, iss, later), jwt.VerifyOptions{MaxAge: time.Minute}, "time:expired", "older than max_age"},
+		{sign(`{%s,"nbf":%d,"exp":%[2]d}`, iss, later), jwt.VerifyOptions{}, "time:not_yet_valid", "in the future"},
+		{revoked, jwt.VerifyOptions{Audience: "a"}, "audience:wrong_audience revoked:revoked", "this token was revoked"},
+		{used, jwt.VerifyOptions{}, "single_use:replayed revoked:revoked", "subject or client"},
+		{n.MustIssue("acme", "user:3"), jwt.VerifyOptions{}, "", "requires no audience"},
 	} {
 		c.demand.Explain = true
 		v := verdict(n, "acme", c.token, c.demand)
-		if text := fmt.Sprint(v.Checks); failures(v) != c.want || !wording.Says(t, text, c.message) || strings.Contains(text, "QUOTED") {
+		if text := fmt.Sprint(v.Checks); failures(v) != c.want || !strings.Contains(text, c.message) || strings.Contains(text, "QUOTED") {
 			t.Errorf("want %q with %q: %s", c.want, c.message, text)
 		}
 	}
@@ -185,8 +184,8 @@ func TestExplainAloneUsesNothingUp(t *testing.T) {
 	for _, step := range []struct {
 		singleUse bool
 		message   string
-	}{{false, "@did-not-use-it-up"}, {false, "@did-not-use-it-up"}, {true, "@request-used-token-up"}, {false, "@an-earlier-request"}, {true, "@an-earlier-request"}} {
-		if v := verdict(n, "acme", token, jwt.VerifyOptions{Explain: true, SingleUse: step.singleUse}); !wording.Says(t, fmt.Sprint(v.Checks), step.message) {
+	}{{false, "did not use it up"}, {false, "did not use it up"}, {true, "this request used the token up"}, {false, "an earlier request"}, {true, "an earlier request"}} {
+		if v := verdict(n, "acme", token, jwt.VerifyOptions{Explain: true, SingleUse: step.singleUse}); !strings.Contains(fmt.Sprint(v.Checks), step.message) {
 			t.Errorf("want %q: %+v", step.message, v.Checks)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func revoke(n *kmstest.Node, issuer string, items ...jwt.RevokeRequest) ([]jwt.RevokeResult, error) {
@@ -125,19 +124,19 @@ func TestRevocationsThatAreRefused(t *testing.T) {
 		it       jwt.RevokeRequest
 		wantText string
 	}{
-		"nothing":                {jwt.RevokeRequest{}, "@one-of"},
-		"two":                    {jwt.RevokeRequest{JTI: "a", Subject: "b"}, "@one-of"},
-		"foreign":                {jwt.RevokeRequest{Token: foreign}, "@not-token-of-issuer"},
-		"truncated":              {jwt.RevokeRequest{Token: cut}, "@not-token-of-issuer"},
-		"garbage":                {jwt.RevokeRequest{Token: "x"}, "@not-token-of-issuer"},
-		"jti with issued_before": {jwt.RevokeRequest{JTI: "a", IssuedBefore: 5}, "@issued-before-requires"},
-		"sub with exp":           {jwt.RevokeRequest{Subject: "a", Expires: 5}, "@exp-requires"},
-		"negative":               {jwt.RevokeRequest{Subject: "a", IssuedBefore: -1}, "@seconds-since-1970"},
+		"nothing":                {jwt.RevokeRequest{}, "one of"},
+		"two":                    {jwt.RevokeRequest{JTI: "a", Subject: "b"}, "one of"},
+		"foreign":                {jwt.RevokeRequest{Token: foreign}, "not a token of the issuer"},
+		"truncated":              {jwt.RevokeRequest{Token: cut}, "not a token of the issuer"},
+		"garbage":                {jwt.RevokeRequest{Token: "x"}, "not a token of the issuer"},
+		"jti with issued_before": {jwt.RevokeRequest{JTI: "a", IssuedBefore: 5}, "issued_before requires"},
+		"sub with exp":           {jwt.RevokeRequest{Subject: "a", Expires: 5}, "exp requires"},
+		"negative":               {jwt.RevokeRequest{Subject: "a", IssuedBefore: -1}, "seconds since 1970"},
 		"ahead":                  {jwt.RevokeRequest{Subject: "a", IssuedBefore: now + 100}, "ahead"},
 		"milliseconds":           {jwt.RevokeRequest{Subject: "a", IssuedBefore: now * 1000}, "ahead"},
-		"long":                   {jwt.RevokeRequest{JTI: strings.Repeat("a", 1025)}, "@at-most"},
+		"long":                   {jwt.RevokeRequest{JTI: strings.Repeat("a", 1025)}, "at most"},
 	} {
-		if _, err := revoke(n, "acme", c.it); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), c.wantText) {
+		if _, err := revoke(n, "acme", c.it); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v", name, err)
 		} else if strings.Contains(err.Error(), foreign) || strings.Contains(err.Error(), cut) {
 			t.Errorf("%s: the error shows the token: %v", name, err)

@@ -13,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestTheRecordNamesWhatAnOutboundTokenOmits(t *testing.T) {
@@ -48,7 +47,7 @@ func TestAScopeListNeedsItsFormat(t *testing.T) {
 	listed := kmstest.Subject("user:1")
 	listed.ScopeList = []string{"a"}
 	_, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/access"), "acme", "access", []jwt.SignRequest{kmstest.Subject("user:1"), listed}, nil, true)
-	if !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), "@outbound-issuer") {
+	if !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "outbound issuer") {
 		t.Error(err)
 	}
 }

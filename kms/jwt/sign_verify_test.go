@@ -20,7 +20,6 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func verdict(n *kmstest.Node, issuer, token string, d jwt.VerifyOptions) jwt.Verdict {
@@ -198,7 +197,7 @@ func TestRefusalsOfSigning(t *testing.T) {
 		"half a second":    {func(r *jwt.SignRequest) { r.TTL = &half }, errs.BadRequest, "ttl"},
 		"nbf":              {func(r *jwt.SignRequest) { r.NotBefore = time.Minute }, errs.ClaimNotAllowed, "nbf"},
 		"fractional nbf":   {func(r *jwt.SignRequest) { r.NotBefore = half }, errs.BadRequest, "nbf"},
-		"claim":            {func(r *jwt.SignRequest) { r.Claims = []byte(`{"team":"x"}`) }, errs.ClaimNotAllowed, "@team"},
+		"claim":            {func(r *jwt.SignRequest) { r.Claims = []byte(`{"team":"x"}`) }, errs.ClaimNotAllowed, "team"},
 		"forbidden":        {func(r *jwt.SignRequest) { r.Claims = []byte(`{"Admin":true}`) }, errs.ClaimNotAllowed, "Admin"},
 		"reserved":         {func(r *jwt.SignRequest) { r.Claims = []byte(`{"exp":1}`) }, errs.ClaimNotAllowed, "exp"},
 		"reserved, case":   {func(r *jwt.SignRequest) { r.Claims = []byte(`{"ISS":"x"}`) }, errs.ClaimNotAllowed, "ISS"},
@@ -208,7 +207,7 @@ func TestRefusalsOfSigning(t *testing.T) {
 		req := kmstest.Subject("user:1")
 		c.edit(&req)
 		_, err := n.Issue("acme", req)
-		if !errors.Is(err, c.want) || !wording.Says(t, err.Error(), c.wantText) {
+		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v, want %v that says %s", label, err, c.want, c.wantText)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/members"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // Autopilot must not promote a node that was removed or demoted after the last poll. Promoting a
@@ -52,7 +51,7 @@ func TestVoterRemovalRechecksMinQuorum(t *testing.T) {
 	n := kmstest.NewNode(t)
 	change := &members.MemberChange{Kind: members.MemberRemove, NodeID: n.Core.Store.Identity().NodeID, Proposal: random.ProposalID()}
 	change.SetMinVoters(3)
-	if _, err := members.ChangeAsLeader(n.Members, t.Context(), change); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), "@min-quorum-is-3") {
+	if _, err := members.ChangeAsLeader(n.Members, t.Context(), change); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "min_quorum is 3") {
 		t.Errorf("%v", err)
 	}
 	change.SetMinVoters(0)

@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // explain calls Explain with the texts as policies p0, p1, …
@@ -33,53 +31,53 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 		reason  string
 		others  []string // expected overridden rules, each as "policy pattern: why"
 	}{
-		{"no policy", "a/b", Read, nil, false, "@no-rule-matches-path", nil},
-		{"alone", "a/b", Read, []string{allow("a/*", "read")}, true, "@rule-of-policy-p0-allows-read", nil},
+		{"no policy", "a/b", Read, nil, false, "no rule matches this path, so it is denied by default", nil},
+		{"alone", "a/b", Read, []string{allow("a/*", "read")}, true, `the rule "a/*" of the policy p0 allows read, and no other rule matches`, nil},
 		{"two policies, one rule", "a/b", Read | Update, []string{allow("a/*", "read"), allow("a/*", "update")}, true,
-			"@rule-of-policies-p0", nil},
-		{"lacks", "a/b", Update | Sudo, []string{allow("a/*", "update")}, false, "@rule-of-policy-p0-does-not", nil},
-		{"grants nothing", "a", Read, []string{`path "a" { capabilities = [] }`}, false, "@rule-of-policy-p0-grants-nothing-here", nil},
-		{"nothing asked for", "a", 0, []string{allow("a", "read")}, true, "@rule-of-policy-p0-decides-here", nil},
-		{"nothing asked for and denied", "a", 0, []string{allow("a", "deny")}, false, "@rule-of-policy-p0-denies-everything-here", nil},
+			`the rule "a/*" of the policies p0, p1 allows read, update, and no other rule matches`, nil},
+		{"lacks", "a/b", Update | Sudo, []string{allow("a/*", "update")}, false, `the rule "a/*" of the policy p0 does not grant sudo, and no other rule matches`, nil},
+		{"grants nothing", "a", Read, []string{`path "a" { capabilities = [] }`}, false, `the rule "a" of the policy p0 grants nothing here, and no other rule matches`, nil},
+		{"nothing asked for", "a", 0, []string{allow("a", "read")}, true, `the rule "a" of the policy p0 decides here, and no other rule matches`, nil},
+		{"nothing asked for and denied", "a", 0, []string{allow("a", "deny")}, false, `the rule "a" of the policy p0 denies everything here, and no other rule matches`, nil},
 		{"deny cancels", "a/b", Read, []string{allow("a/*", "read", "*", "read"), allow("a/*", "deny"), allow("a/*", "deny")}, false,
-			"@rule-of-policies-p1",
-			[]string{"@p0-same-path-and-deny", "@p0-less-specific-first-wildcard-comes-earlier"}},
+			`the rule "a/*" of the policies p1, p2 denies everything here; it decides because its first wildcard comes later than that of "*", the next best`,
+			[]string{"p0 a/*: the same path, and the deny of another policy cancels it", "p0 *: less specific: its first wildcard comes earlier"}},
 		{"deny cancels, alone", "a", Read, []string{allow("a", "read"), allow("a", "deny")}, false,
-			"@rule-of-policy-p1-denies-everything-here",
-			[]string{"@p0-same-path-and-deny-of-another"}},
+			`the rule "a" of the policy p1 denies everything here, and overrides the grants of other policies on the same path`,
+			[]string{"p0 a: the same path, and the deny of another policy cancels it"}},
 		{"exact", "a/b", Read, []string{allow("a/b", "read", "a/*", "update")}, true,
-			"@rule-b-of-policy-p0-allows-read",
-			[]string{"@p0-less-specific-wildcard"}},
+			`the rule "a/b" of the policy p0 allows read; it decides because it has no wildcard, unlike "a/*", the next best`,
+			[]string{"p0 a/*: less specific: it has a wildcard, and an exact rule matches this path"}},
 		{"every criterion", "a/b/c/dd", Read, []string{allow("+/b/c/dd", "deny", "a/+/c/d*", "deny", "a/+/+/dd", "deny", "a/+/c/+", "deny", "a/+/c/dd", "read")}, true,
-			"@rule-c-dd-of-policy-p0",
+			`the rule "a/+/c/dd" of the policy p0 allows read; it decides because it has fewer '+' segments than "a/+/+/dd", the next best`,
 			[]string{
-				"@p0-dd-less-specific-more-segments", "@p0-c-less-specific-more-segments",
-				"@p0-c-d-less-specific-ends", "@p0-b-c-dd-less-specific",
+				"p0 a/+/+/dd: less specific: it has more '+' segments", "p0 a/+/c/+: less specific: it has more '+' segments",
+				"p0 a/+/c/d*: less specific: it ends in '*'", "p0 +/b/c/dd: less specific: its first wildcard comes earlier",
 			}},
 		{"longer", "a/b/cde", Read, []string{allow("a/+/c*", "deny", "a/+/cd*", "read")}, true,
-			"@rule-cd-of-policy-p0-allows-read",
-			[]string{"@p0-c-less-specific-shorter"}},
+			`the rule "a/+/cd*" of the policy p0 allows read; it decides because it is longer than "a/+/c*", the next best`,
+			[]string{"p0 a/+/c*: less specific: it is shorter"}},
 		{"greater", "a/b/c/d", Read, []string{allow("a/+/c/+", "read", "a/+/+/d", "deny")}, true,
-			"@rule-c-of-policy-p0-allows-read",
-			[]string{"@p0-d-as-specific"}},
+			`the rule "a/+/c/+" of the policy p0 allows read; it decides because it is as specific, but later in byte order, than "a/+/+/d", the next best`,
+			[]string{"p0 a/+/+/d: as specific, but earlier in byte order"}},
 		{"listing", "a/b", List, []string{allow("a/b", "read", "a/b/", "list", "a/*", "deny")}, true,
-			"@rule-b-of-policy-p0-allows-list",
-			[]string{"@p0-b-for-listing", "@p0-less-specific-wildcard"}},
+			`the rule "a/b/" of the policy p0 allows list; it decides because it matches with a slash at the end, which comes first for listing, unlike "a/b", the next best`,
+			[]string{"p0 a/b: for listing, a rule that matches the path with a slash at its end comes first", "p0 a/*: less specific: it has a wildcard, and an exact rule matches this path"}},
 		{"listing, denied above", "a/b", List, []string{allow("a/+", "list", "a/*", "deny")}, false,
-			"@rule-of-policy-p0-denies-everything-here-decides",
-			[]string{"@p0-for-listing-rule-matches-path"}},
+			`the rule "a/*" of the policy p0 denies everything here; it decides because it matches with a slash at the end, which comes first for listing, unlike "a/+", the next best`,
+			[]string{"p0 a/+: for listing, a rule that matches the path with a slash at its end comes first"}},
 		{"listing, cancelled", "a/b", List, []string{allow("a/b", "list", "a/b/", "list"), allow("a/b/", "deny")}, false,
-			"@rule-b-of-policy-p1-denies",
-			[]string{"@p0-b-same-path", "@p0-b-for-listing"}},
+			`the rule "a/b/" of the policy p1 denies everything here; it decides because it matches with a slash at the end, which comes first for listing, unlike "a/b", the next best`,
+			[]string{"p0 a/b/: the same path, and the deny of another policy cancels it", "p0 a/b: for listing, a rule that matches the path with a slash at its end comes first"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := explain(t, c.path, c.need, c.texts...)
-			if e.Allowed != c.allowed || !wording.Says(t, e.Reason, c.reason) || len(e.Others) != len(c.others) {
+			if e.Allowed != c.allowed || !strings.Contains(e.Reason, c.reason) || len(e.Others) != len(c.others) {
 				t.Fatalf("allowed %v\nreason %s\nothers %+v", e.Allowed, e.Reason, e.Others)
 			}
 			for i, want := range c.others {
 				o := e.Others[i]
-				if other := o.Policy + " " + o.Pattern + ": " + o.Why; !wording.Says(t, other, want) {
+				if other := o.Policy + " " + o.Pattern + ": " + o.Why; !strings.Contains(other, want) {
 					t.Errorf("got %s, want %s", other, want)
 				}
 			}
@@ -90,7 +88,7 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 func TestExplainRootPolicy(t *testing.T) {
 	t.Parallel()
 	e := ExplainRoot("sys/seal", Update|Sudo)
-	if !e.Allowed || e.Rule.Policy != RootName || e.Rule.Pattern != "" || !wording.Says(t, e.Reason, "@root-policy-allows-everything") ||
+	if !e.Allowed || e.Rule.Policy != RootName || e.Rule.Pattern != "" || !strings.Contains(e.Reason, "root policy allows everything") ||
 		!slices.Equal(e.Capabilities.Strings(), []string{"root"}) {
 		t.Errorf("%+v", e)
 	}
@@ -112,33 +110,33 @@ func TestExplainHints(t *testing.T) {
 		{"nothing near", "a/b", Read, allow("x/y", "read"), ""},
 		{"another capability near", "a/b", Read, allow("a/b/c", "update"), ""},
 		{"a deny near", "a/b", Read, allow("a/b/c", "deny"), ""},
-		{"leading slash", "/a/b", Read, allow("a/b", "read"), "@without-leading-slash-ask-about-b"},
-		{"v1", "v1/a/b", Read, allow("a/b", "read"), "@omit-v1-ask-about-b"},
-		{"v1 with a slash", "/v1/a/b", Read, allow("a/b", "read"), "@omit-v1-ask-about-b"},
+		{"leading slash", "/a/b", Read, allow("a/b", "read"), `without its leading slash: ask about "a/b"`},
+		{"v1", "v1/a/b", Read, allow("a/b", "read"), `omit "v1/": ask about "a/b"`},
+		{"v1 with a slash", "/v1/a/b", Read, allow("a/b", "read"), `omit "v1/": ask about "a/b"`},
 		{"v1 that is allowed", "v1/a/b", Read, allow("*", "read"), `omit "v1/"`},
-		{"empty", "", Read, allow("a/b", "read"), "@the-path-is-empty"},
-		{"only slashes", "//", Read, allow("a/b", "read"), "@an-empty-segment"},
-		{"empty segment", "a//b", Read, allow("a/b", "read"), "@an-empty-segment"},
-		{"escape", "a/b%20c", Read, allow("*", "read"), "@character-no-path-of-request"},
-		{"a pattern as the path", "a/*", Read, allow("a/b", "read"), "@plain-characters-in-the-path"},
-		{"rule with a slash", "a/b", Read, allow("a/b/", "read"), "@rule-b-of-policy-p0-ends"},
-		{"path with a slash", "a/b/", Read, allow("a/b", "read"), "@rule-b-of-policy-p0-matches"},
-		{"hash behind the key", "transit/sign/web/sha2-512", Update, allow("transit/sign/web", "update"), "@subpaths-need-transit-sign-web"},
-		{"hash behind a plus", "transit/sign/web/sha2-512", Update, allow("transit/sign/+", "update"), "@subpaths-need-transit-sign"},
-		{"key before the hash", "transit/sign/web", Update, allow("transit/sign/web/sha2-512", "update"), "@one-segment-longer"},
+		{"empty", "", Read, allow("a/b", "read"), "the path is empty"},
+		{"only slashes", "//", Read, allow("a/b", "read"), "an empty segment"},
+		{"empty segment", "a//b", Read, allow("a/b", "read"), "an empty segment"},
+		{"escape", "a/b%20c", Read, allow("*", "read"), "a character that no path of a request has"},
+		{"a pattern as the path", "a/*", Read, allow("a/b", "read"), "plain characters in the path"},
+		{"rule with a slash", "a/b", Read, allow("a/b/", "read"), `the rule "a/b/" of the policy p0 ends in a slash, so it applies only to listing`},
+		{"path with a slash", "a/b/", Read, allow("a/b", "read"), `the rule "a/b" of the policy p0 matches without the trailing slash`},
+		{"hash behind the key", "transit/sign/web/sha2-512", Update, allow("transit/sign/web", "update"), `subpaths need "transit/sign/web/*"`},
+		{"hash behind a plus", "transit/sign/web/sha2-512", Update, allow("transit/sign/+", "update"), `subpaths need "transit/sign/+/*"`},
+		{"key before the hash", "transit/sign/web", Update, allow("transit/sign/web/sha2-512", "update"), "one segment longer"},
 		{"two segments longer", "transit/sign", Update, allow("transit/sign/web/sha2-512", "update"), ""},
-		{"only subpaths", "a/b", Read, allow("a/b/*", "read"), "@covers-only-subpaths-b-itself-needs"},
-		{"case", "a/Web", Read, allow("a/web", "read"), "@rule-web-of-policy-p0-differs"},
-		{"case of a prefix", "A/x/web", Read, allow("a/+/w*", "read"), "@differs-in-case"},
-		{"create alone", "a/b", Update, allow("a/b", "create"), "@create-applies-only-to-new-resources"},
-		{"read and list", "a/b", List, allow("a/b", "read"), "@read-does-not-include-list"},
-		{"a wider rule", "a/b", Update, allow("a/b", "read", "a/*", "update"), "@rule-of-policy-p0-would-allow"},
-		{"listing apart", "a/b", 0, allow("a/b", "read", "a/b/", "list"), "@to-list-rule-b-of-policy"},
+		{"only subpaths", "a/b", Read, allow("a/b/*", "read"), `covers only subpaths; "a/b" itself needs a rule of its own`},
+		{"case", "a/Web", Read, allow("a/web", "read"), `the rule "a/web" of the policy p0 differs in case`},
+		{"case of a prefix", "A/x/web", Read, allow("a/+/w*", "read"), "differs in case"},
+		{"create alone", "a/b", Update, allow("a/b", "create"), "create applies only to new resources"},
+		{"read and list", "a/b", List, allow("a/b", "read"), "read does not include list"},
+		{"a wider rule", "a/b", Update, allow("a/b", "read", "a/*", "update"), `the rule "a/*" of the policy p0 would allow it, but does not count`},
+		{"listing apart", "a/b", 0, allow("a/b", "read", "a/b/", "list"), `to list it, the rule "a/b/" of the policy p0 decides: list`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			hints := explain(t, c.path, c.need, c.text).Hints
 			switch {
-			case c.want == "" && len(hints) != 0, c.want != "" && (len(hints) != 1 || !wording.Says(t, hints[0], c.want)):
+			case c.want == "" && len(hints) != 0, c.want != "" && (len(hints) != 1 || !strings.Contains(hints[0], c.want)):
 				t.Errorf("hints %q, want %q", hints, c.want)
 			}
 		})
@@ -159,7 +157,7 @@ func TestExplainIsBounded(t *testing.T) {
 		t.Errorf("%d others and %d more", len(e.Others), e.More)
 	}
 	e = explain(t, "k", Read, allow(append(below, "K", "read")...))
-	if len(e.Hints) != maxHintsPerKind+1 || !wording.Says(t, e.Hints[0]+e.Hints[1]+e.Hints[2], "@differs-in-case") {
+	if len(e.Hints) != maxHintsPerKind+1 || !strings.Contains(e.Hints[0]+e.Hints[1]+e.Hints[2], "differs in case") {
 		t.Errorf("hints %q", e.Hints)
 	}
 }

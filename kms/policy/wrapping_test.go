@@ -1,10 +1,9 @@
 package policy
 
 import (
+	"strings"
 	"testing"
 	"time"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestParseWrappingLimits(t *testing.T) {
@@ -31,7 +30,7 @@ func TestParseWrappingLimits(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Parse("p", `path "a" { max_wrapping_ttl = 1 min_wrapping_ttl = 2 }`); err == nil || !wording.Says(t, err.Error(), "@cannot-be-less") {
+	if _, err := Parse("p", `path "a" { max_wrapping_ttl = 1 min_wrapping_ttl = 2 }`); err == nil || !strings.Contains(err.Error(), "cannot be less than") {
 		t.Errorf("limits that exclude each other: %v", err)
 	}
 }

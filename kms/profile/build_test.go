@@ -10,7 +10,6 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/rawjson"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func facts() *Facts {
@@ -113,22 +112,22 @@ func TestBuildRefuses(t *testing.T) {
 		profile, claim, says string
 		q                    *Request
 	}{
-		"another claim":                    {strict, "role2", "@not-among", ask(func(q *Request) { q.Claims = []byte(`{"role2":1}`) })},
-		"an allowed claim in another case": {strict, "Role", "@not-among", ask(func(q *Request) { q.Claims = []byte(`{"Role":1}`) })},
-		"any claim where none is":          {`{"claims":{"allowed":[]}}`, "a", "@not-among", claiming(`{"a":1}`)},
+		"another claim":                    {strict, "role2", "not among", ask(func(q *Request) { q.Claims = []byte(`{"role2":1}`) })},
+		"an allowed claim in another case": {strict, "Role", "not among", ask(func(q *Request) { q.Claims = []byte(`{"Role":1}`) })},
+		"any claim where none is":          {`{"claims":{"allowed":[]}}`, "a", "not among", claiming(`{"a":1}`)},
 		"a forbidden claim":                {strict, "admin", "forbidden", ask(func(q *Request) { q.Claims = []byte(`{"admin":true}`) })},
-		"a forced claim":                   {strict, "tenant", "@set-by-the-profile", ask(func(q *Request) { q.Claims = []byte(`{"tenant":"y"}`) })},
-		"a name of another script":         {`{}`, "rôle", "@printable-ascii", claiming(`{"rôle":1}`)},
-		"a name with a space":              {`{}`, "a b", "@printable-ascii", claiming(`{"a b":1}`)},
-		"an empty name":                    {`{}`, "", "@printable-ascii", claiming(`{"":1}`)},
-		"a name twice, cased":              {`{}`, "ROLE", "@twice-ignoring-case", claiming(`{"role":1,"ROLE":2}`)},
+		"a forced claim":                   {strict, "tenant", "set by the profile", ask(func(q *Request) { q.Claims = []byte(`{"tenant":"y"}`) })},
+		"a name of another script":         {`{}`, "rôle", "printable ASCII", claiming(`{"rôle":1}`)},
+		"a name with a space":              {`{}`, "a b", "printable ASCII", claiming(`{"a b":1}`)},
+		"an empty name":                    {`{}`, "", "printable ASCII", claiming(`{"":1}`)},
+		"a name twice, cased":              {`{}`, "ROLE", "twice, ignoring case", claiming(`{"role":1,"ROLE":2}`)},
 		"a name too long":                  {`{}`, "claims", "256", claiming(`{"` + strings.Repeat("n", 257) + `":1}`)},
 		"too many claims":                  {`{}`, "claims", "128 fields", claiming(`{"` + strings.Join(list(129, "n"), `":1,"`) + `":1}`)},
-		"claims as an array":               {`{}`, "claims", "@json-object", claiming(`[]`)},
-		"claims as null":                   {`{}`, "claims", "@json-object", claiming(`null`)},
-		"claims cut off":                   {`{}`, "claims", "@json-object", claiming(`{"a":1`)},
-		"claims and more":                  {`{}`, "claims", "@json-object", claiming(`{"a":1},"sub":"x"`)},
-		"claims that close early":          {`{}`, "claims", "@json-object", claiming(`{"a":1}}`)},
+		"claims as an array":               {`{}`, "claims", "JSON object", claiming(`[]`)},
+		"claims as null":                   {`{}`, "claims", "JSON object", claiming(`null`)},
+		"claims cut off":                   {`{}`, "claims", "JSON object", claiming(`{"a":1`)},
+		"claims and more":                  {`{}`, "claims", "JSON object", claiming(`{"a":1},"sub":"x"`)},
+		"claims that close early":          {`{}`, "claims", "JSON object", claiming(`{"a":1}}`)},
 		"claims too long":                  {`{}`, "claims", "64 KiB", claiming(`{"a":"` + strings.Repeat("x", rawjson.MaxSize) + `"}`)},
 		"claims too deep":                  {`{}`, "claims", "32 deep", claiming(`{"a":` + strings.Repeat("[", 32) + strings.Repeat("]", 32) + `}`)},
 		"a required claim is missing":      {`{"claims":{"required":["a"]}}`, "a", "required", claiming(`{"A":1}`)},
@@ -143,18 +142,18 @@ func TestBuildRefuses(t *testing.T) {
 		"a subject too long":               {`{}`, "sub", "1024", asking(func(q *Request) { q.Subject = strings.Repeat("a", 1025) })},
 		"a subject that does not match":    {strict, "sub", "pattern", ask(func(q *Request) { q.Subject = "service:1" })},
 		"a subject with a line behind":     {strict, "sub", "control", ask(func(q *Request) { q.Subject = "user:1\nservice:1" })},
-		"another audience":                 {strict, "aud", "@not-among", ask(func(q *Request) { q.Audience = []string{"a", "c"} })},
-		"an audience in another case":      {strict, "aud", "@not-among", ask(func(q *Request) { q.Audience = []string{"A"} })},
-		"an audience with a slash":         {strict, "aud", "@not-among", ask(func(q *Request) { q.Audience = []string{"a/"} })},
+		"another audience":                 {strict, "aud", "not among", ask(func(q *Request) { q.Audience = []string{"a", "c"} })},
+		"an audience in another case":      {strict, "aud", "not among", ask(func(q *Request) { q.Audience = []string{"A"} })},
+		"an audience with a slash":         {strict, "aud", "not among", ask(func(q *Request) { q.Audience = []string{"a/"} })},
 		"no audience of several":           {strict, "aud", "several", ask(func(q *Request) { q.Audience = nil })},
 		"no audience in an access token":   {`{}`, "aud", "RFC 9068", asking(func(q *Request) { q.Audience = nil })},
 		"an empty list of audiences":       {`{"typ":"JWT"}`, "aud", "1 to 64", asking(func(q *Request) { q.Audience = []string{} })},
 		"an empty audience":                {`{}`, "aud", "1 to 1024", asking(func(q *Request) { q.Audience = []string{""} })},
 		"an audience twice":                {`{}`, "aud", "twice", asking(func(q *Request) { q.Audience = []string{"a", "a"} })},
 		"too many audiences":               {`{}`, "aud", "64", asking(func(q *Request) { q.Audience = list(65, "a") })},
-		"another scope":                    {strict, "scope", "@not-among", ask(func(q *Request) { q.Scope = "r x" })},
-		"a scope where none is":            {`{}`, "scope", "@not-among", asking(func(q *Request) { q.Scope = "r" })},
-		"a scope in another case":          {strict, "scope", "@not-among", ask(func(q *Request) { q.Scope = "R" })},
+		"another scope":                    {strict, "scope", "not among", ask(func(q *Request) { q.Scope = "r x" })},
+		"a scope where none is":            {`{}`, "scope", "not among", asking(func(q *Request) { q.Scope = "r" })},
+		"a scope in another case":          {strict, "scope", "not among", ask(func(q *Request) { q.Scope = "R" })},
 		"a scope twice":                    {strict, "scope", "twice", ask(func(q *Request) { q.Scope = "r w r" })},
 		"two spaces":                       {strict, "scope", "RFC 6749", ask(func(q *Request) { q.Scope = "r  w" })},
 		"a space behind":                   {strict, "scope", "RFC 6749", ask(func(q *Request) { q.Scope = "r " })},
@@ -167,8 +166,8 @@ func TestBuildRefuses(t *testing.T) {
 		"a start in the past":              {`{"max_nbf":60}`, "nbf", "0 to 60", asking(func(q *Request) { q.NotBefore = -1 })},
 		"a token too long":                 {`{"max_token_bytes":512}`, "token", "allows only 512", claiming(`{"a":"` + strings.Repeat("x", 400) + `"}`)},
 		"a template that has no value":     {`{"claims":{"forced":{"a":"x{{application.metadata.region}}"}}}`, "a", "application.metadata.region", request()},
-		"a template with an empty value":   {`{"claims":{"forced":{"a":"{{application.metadata.empty}}"}}}`, "a", "@does-not-have", request()},
-		"a template that is no UTF-8":      {`{"claims":{"forced":{"a":"{{application.metadata.broken}}"}}}`, "a", "@does-not-have", request()},
+		"a template with an empty value":   {`{"claims":{"forced":{"a":"{{application.metadata.empty}}"}}}`, "a", "does not have", request()},
+		"a template that is no UTF-8":      {`{"claims":{"forced":{"a":"{{application.metadata.broken}}"}}}`, "a", "does not have", request()},
 		"a template of the token":          {`{"claims":{"forced":{"a":"{{token.metadata.tenant}}"}}}`, "a", "token.metadata.tenant", request()},
 		"a claim against the schema":       {`{"claims":{"schema":{"properties":{"role":{"enum":["clerk"]}}}}}`, "role", `"enum"`, claiming(`{"role":"boss"}`)},
 		"a claim the schema asks for":      {`{"claims":{"schema":{"required":["role"]}}}`, "role", `"required"`, claiming(`{"Role":"boss"}`)},
@@ -180,7 +179,7 @@ func TestBuildRefuses(t *testing.T) {
 			if got != nil || !errors.As(err, &refused) {
 				t.Fatalf("%+v, %v", got, err)
 			}
-			if refused.Claim != c.claim || !wording.Says(t, refused.Why, c.says) {
+			if refused.Claim != c.claim || !strings.Contains(refused.Why, c.says) {
 				t.Errorf("%v, want %s: … %s", err, c.claim, c.says)
 			}
 			if plainOneLine(err.Error()) != nil || len(err.Error()) > 400 {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // outboundRules compiles a definition as an outbound issuer's.
@@ -44,22 +43,22 @@ func TestOutboundClaims(t *testing.T) {
 		{`{` + bare + `}`, "", Request{}, `{"exp":1790000900}`},
 		{`{"backdate":60,"omit":["client_id","jti"]}`, "7", Request{}, `{"iss":"7","iat":1789999940,"nbf":1789999940,"exp":1790000900}`},
 		{`{"backdate":60,"max_nbf":9,"omit":["client_id","jti"]}`, "", Request{NotBefore: 9}, `{"iat":1789999940,"nbf":1790000009,"exp":1790000909}`},
-		{`{"typ":"at+jwt"}`, "7", Request{}, "@sub-required-in-access-token"},
-		{`{"claims":{"required":["iss"]}}`, "", Request{}, "@iss-is-required"},
+		{`{"typ":"at+jwt"}`, "7", Request{}, "sub: is required in an access token"},
+		{`{"claims":{"required":["iss"]}}`, "", Request{}, "iss: is required"},
 		{listed, "", Request{}, `{"exp":1790000900}`},
 		{listed, "", Request{ScopeList: []string{"GET /e", "GET /a?b=c,d"}}, `{"scope":["GET /e","GET /a?b=c,d"],"exp":1790000900}`},
 		{listed, "", Request{Scope: "GET /e"}, `{"scope":["GET /e"],"exp":1790000900}`},
-		{listed, "", Request{Scope: "GET /e GET /a?b=c,d"}, "@send-scopes-as-json-list"},
-		{listed, "", Request{ScopeList: []string{}}, "@must-1-to-256-scopes"},
-		{listed, "", Request{ScopeList: make([]string, 257)}, "@must-1-to-256-scopes"},
-		{listed, "", Request{ScopeList: []string{"get /e"}}, "@differs-only-in-upper-and-lower-case"},
-		{listed, "", Request{ScopeList: []string{"GET /e", "GET /e"}}, "@has-a-scope-twice"},
+		{listed, "", Request{Scope: "GET /e GET /a?b=c,d"}, "send scopes as a JSON list"},
+		{listed, "", Request{ScopeList: []string{}}, "must be 1 to 256 scopes"},
+		{listed, "", Request{ScopeList: make([]string, 257)}, "must be 1 to 256 scopes"},
+		{listed, "", Request{ScopeList: []string{"get /e"}}, "differs only in upper and lower case"},
+		{listed, "", Request{ScopeList: []string{"GET /e", "GET /e"}}, "has a scope twice"},
 	} {
 		f := facts()
 		f.Issuer, f.Outbound = c.iss, true
 		issued, err := mustOutbound(t, c.profile).Build(&c.q, f)
 		if refusal, ok := err.(*ClaimError); ok {
-			if !wording.Says(t, refusal.Error()+"; "+refusal.Hint, c.want) {
+			if !strings.Contains(refusal.Error()+"; "+refusal.Hint, c.want) {
 				t.Errorf("%s, %+v: %v; %s", c.profile, c.q, refusal, refusal.Hint)
 			}
 		} else if err != nil {
@@ -102,35 +101,35 @@ func TestOutboundHeader(t *testing.T) {
 func TestOutboundProfileRefusals(t *testing.T) {
 	t.Parallel()
 	for definition, want := range map[string]string{
-		`{"omit":["exp"]}`:                                     "@every-token-expires",
-		`{"omit":["iss"]}`:                                     "@created-without-issuer",
-		`{"omit":["sub"],"subject":"^a$"}`:                     "@is-a-pattern-for-sub",
-		`{"omit":["aud"],"audience":["a"]}`:                    "@lists-values-for-aud",
-		`{"omit":["aud"],"typ":"at+jwt"}`:                      "@needs-both",
-		`{"omit":["sub"],"claims":{"required":["sub"]}}`:       "@is-omitted-as-well",
-		`{"omit":["alg"]}`:                                     "@is-not-one",
-		`{"omit":["jti","jti"]}`:                               "@appears-twice",
-		`{"omit":["jti"],"claims":{"required":["jti"]}}`:       "@is-omitted-as-well",
-		`{"omit":["jti"],"claims":{"allowed":["jti"]}}`:        "@the-profile-omits",
-		`{"omit":["jti"],"claims":{"forced":{"JTI":"a"}}}`:     "@the-profile-omits",
-		`{"omit":["iat"],"backdate":1}`:                        "@moves-iat",
-		`{"omit":["nbf"],"max_nbf":1}`:                         "@would-be-valid-at-once",
-		`{"omit":["typ"],"typ":"at+jwt"}`:                      "@given-and-omitted",
+		`{"omit":["exp"]}`:                                     "every token expires",
+		`{"omit":["iss"]}`:                                     "create the issuer without 'issuer'",
+		`{"omit":["sub"],"subject":"^a$"}`:                     "omits sub",
+		`{"omit":["aud"],"audience":["a"]}`:                    "omits aud",
+		`{"omit":["aud"],"typ":"at+jwt"}`:                      "needs both",
+		`{"omit":["sub"],"claims":{"required":["sub"]}}`:       "also listed in omit",
+		`{"omit":["alg"]}`:                                     "is not one of",
+		`{"omit":["jti","jti"]}`:                               "appears twice",
+		`{"omit":["jti"],"claims":{"required":["jti"]}}`:       "also listed in omit",
+		`{"omit":["jti"],"claims":{"allowed":["jti"]}}`:        "the profile omits it",
+		`{"omit":["jti"],"claims":{"forced":{"JTI":"a"}}}`:     "the profile omits it",
+		`{"omit":["iat"],"backdate":1}`:                        "omits iat",
+		`{"omit":["nbf"],"max_nbf":1}`:                         "would be valid immediately",
+		`{"omit":["typ"],"typ":"at+jwt"}`:                      "omits typ",
 		`{"backdate":301}`:                                     "5 minutes",
 		`{"backdate":-1}`:                                      "5 minutes",
-		`{"scope_format":"array"}`:                             "@string-or-list",
-		`{"scopes":["GET /a"]}`:                                "@scope-format-list",
-		`{"scope_format":"list","scopes":["a\n"]}`:             "@control-characters",
-		`{"format":"opaque"}`:                                  "@the-partner-could-not-read",
-		`{"claims":{"per_login":["org"]}}`:                     "@has-no-logins",
-		`{"header":{"x5t#s256":true}}`:                         "@differs-in-case",
-		`{"header":{"x5t":"true"}}`:                            "@without-quotes",
-		`{"header":{"x5c":false}}`:                             "@must-be-true",
-		`{"header":{"a":1,"A":2}}`:                             "@appears-twice",
-		`{"header":{"a":"{{application.name}}"}}`:              "@has-a-template",
+		`{"scope_format":"array"}`:                             "string or list",
+		`{"scopes":["GET /a"]}`:                                "scope_format set to list",
+		`{"scope_format":"list","scopes":["a\n"]}`:             "control characters",
+		`{"format":"opaque"}`:                                  "the third-party API could not read",
+		`{"claims":{"per_login":["org"]}}`:                     "has no logins",
+		`{"header":{"x5t#s256":true}}`:                         "differs in case",
+		`{"header":{"x5t":"true"}}`:                            "without quotes",
+		`{"header":{"x5c":false}}`:                             "must be true",
+		`{"header":{"a":1,"A":2}}`:                             "appears twice",
+		`{"header":{"a":"{{application.name}}"}}`:              "contains a template",
 		`{"header":{"a":"` + strings.Repeat("a", 4096) + `"}}`: "4 KiB",
 	} {
-		if _, err := outboundRules(definition); err == nil || !wording.Says(t, err.Error(), want) {
+		if _, err := outboundRules(definition); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v", definition, err)
 		}
 	}
@@ -139,7 +138,7 @@ func TestOutboundProfileRefusals(t *testing.T) {
 func TestOrdinaryIssuersRefuseOutboundMembers(t *testing.T) {
 	t.Parallel()
 	for _, definition := range []string{`{"omit":["jti"]}`, `{"backdate":1}`, `{"scope_format":"list"}`, `{"header":{"a":1}}`} {
-		if err := parsedProfile(t, definition).ForIssuer(false); err == nil || !wording.Says(t, err.Error(), "@outbound-issuers") {
+		if err := parsedProfile(t, definition).ForIssuer(false); err == nil || !strings.Contains(err.Error(), "outbound issuers") {
 			t.Errorf("%s: %v", definition, err)
 		}
 	}
@@ -153,11 +152,11 @@ func TestOutboundWarnings(t *testing.T) {
 	t.Parallel()
 	for definition, want := range map[string]string{
 		`{"scope_format":"list","scopes":["a,b"],"header":{"x5t":true}}`: "",
-		`{"header":{"x5t":"abc"}}`:                                       "@will-not-follow-a-rotation",
+		`{"header":{"x5t":"abc"}}`:                                       "won't change when the key rotates",
 		`{"typ":"at+jwt","omit":["jti"]}`:                                "RFC 9068",
-		`{"omit":["jti"],"audit_claims":["jti"]}`:                        "@has-no-effect",
+		`{"omit":["jti"],"audit_claims":["jti"]}`:                        "has no effect",
 	} {
-		if got := strings.Join(mustOutbound(t, definition).Warnings(), "\n"); !wording.Says(t, got, want) || want == "" && got != "" {
+		if got := strings.Join(mustOutbound(t, definition).Warnings(), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q", definition, got)
 		}
 	}
@@ -192,7 +191,7 @@ func TestCallersCannotSetAnOmittedSubOrAud(t *testing.T) {
 		t.Error(err)
 	}
 	for _, q := range []Request{{Subject: "a"}, {Audience: []string{"a"}}, {Claims: []byte(`{"sub":"a"}`)}, {Claims: []byte(`{"AUD":"a"}`)}} {
-		if _, err := r.Build(&q, facts()); err == nil || !wording.Says(t, err.Error(), "@omits-it") {
+		if _, err := r.Build(&q, facts()); err == nil || !strings.Contains(err.Error(), "omits it") {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}

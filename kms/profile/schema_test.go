@@ -12,7 +12,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/rawjson"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func schemaOf(t testing.TB, text string) *schema {
@@ -31,12 +30,12 @@ func TestSchema(t *testing.T) {
 		{"true", `true`, `{"a":1}`, "", ""},
 		{"false", `false`, `{"a":1}`, "claims", `"false"`},
 		{"a type", `{"properties":{"a":{"type":"string"}}}`, `{"a":1}`, "a", `"type"`},
-		{"deeper", `{"properties":{"a":{"items":{"properties":{"b":{"maximum":1}}}}}}`, `{"a":[{"b":1},{"b":2}]}`, "a", "@maximum-of-profiles-schema-at-1-b"},
+		{"deeper", `{"properties":{"a":{"items":{"properties":{"b":{"maximum":1}}}}}}`, `{"a":[{"b":1},{"b":2}]}`, "a", `"maximum" of the profile's schema at /a/1/b`},
 		{"no other claims", `{"properties":{"a":true},"additionalProperties":false}`, `{"a":1,"c":1,"b":1}`, "b", `"additionalProperties"`},
 		{"names", `{"propertyNames":{"maxLength":3}}`, `{"a":1,"long":1}`, "long", `"propertyNames"`},
 		{"reference", `{"$defs":{"r":{"enum":["x"]}},"properties":{"a":{"$ref":"#/$defs/r"}}}`, `{"a":"y"}`, "a", `"enum"`},
 		{"reference with an escape", `{"$defs":{"a/b~c":{"enum":["x"]}},"properties":{"a":{"$ref":"#/$defs/a~1b~0c"}}}`, `{"a":"y"}`, "a", `"enum"`},
-		{"recursion into the value", `{"properties":{"a":{"$ref":"#"},"n":{"type":"integer"}}}`, `{"a":{"a":{"a":{"n":1.5}}}}`, "a", "@type-of-profiles-schema-at-n"},
+		{"recursion into the value", `{"properties":{"a":{"$ref":"#"},"n":{"type":"integer"}}}`, `{"a":{"a":{"a":{"n":1.5}}}}`, "a", `"type" of the profile's schema at /a/a/a/n`},
 		{"a format", `{"properties":{"a":{"format":"uuid"}}}`, `{"a":"no"}`, "a", `"format"`},
 		{"if then else", `{"if":{"required":["a"]},"then":{"required":["b"]},"else":{"required":["c"]}}`, `{"a":1}`, "b", `"required"`},
 		{"unevaluated", `{"allOf":[{"properties":{"a":true}}],"unevaluatedProperties":false}`, `{"a":1,"b":1}`, "b", `"false"`},
@@ -56,11 +55,11 @@ func TestSchema(t *testing.T) {
 
 		// Huge exponents are rejected before validation, because the jsonschema library expands
 		// them into big numbers and fails on exponents above a million.
-		{"too large an exponent", `{}`, `{"n":1e401}`, "n", "@cannot-validate"},
-		{"a far too large exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":[{"x":1e2000000}]}`, "n", "@cannot-validate"},
-		{"a far too small exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":-1E-999999999999999999999}`, "n", "@cannot-validate"},
+		{"too large an exponent", `{}`, `{"n":1e401}`, "n", "cannot validate"},
+		{"a far too large exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":[{"x":1e2000000}]}`, "n", "cannot validate"},
+		{"a far too small exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":-1E-999999999999999999999}`, "n", "cannot validate"},
 		{"zeros before the exponent", `{}`, `{"n":1e0000000000000000000000000000007}`, "", ""},
-		{"too many digits", `{}`, `{"n":` + strings.Repeat("9", 401) + `}`, "n", "@cannot-validate"},
+		{"too many digits", `{}`, `{"n":` + strings.Repeat("9", 401) + `}`, "n", "cannot validate"},
 		{"digits in a string", `{}`, `{"n":"1e999999999"}`, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -72,7 +71,7 @@ func TestSchema(t *testing.T) {
 				return
 			}
 			var refused *ClaimError
-			if !errors.As(err, &refused) || refused.Claim != c.claim || !wording.Says(t, refused.Why, c.says) {
+			if !errors.As(err, &refused) || refused.Claim != c.claim || !strings.Contains(refused.Why, c.says) {
 				t.Errorf("%v, want %s: … %s", err, c.claim, c.says)
 			}
 		})
@@ -97,62 +96,62 @@ func TestCompileSchemaRefuses(t *testing.T) {
 		{"nothing", ``, "JSON"},
 		{"no JSON", `{`, "JSON"},
 		{"two values", `{}{}`, "JSON"},
-		{"a duplicate", `{"type":"string","type":"number"}`, "@duplicate-names"},
-		{"a string", `"x"`, "@must-object-true-or-false"},
-		{"a number within", `{"properties":{"a":1}}`, "@at-properties-must-object"},
+		{"a duplicate", `{"type":"string","type":"number"}`, "duplicate names"},
+		{"a string", `"x"`, "must be an object, true or false"},
+		{"a number within", `{"properties":{"a":1}}`, "at /properties/a must be an object"},
 		{"a wrong type", `{"properties":{"a":{"type":"strin"}}}`, `at /properties/a/type`},
 		{"a bound that is none", `{"minimum":"1"}`, "/minimum"},
 		{"required of numbers", `{"required":[1]}`, "/required/0"},
-		{"properties as a list", `{"properties":[]}`, "@object-of-schemas"},
-		{"allOf as an object", `{"allOf":{}}`, "@array-of-schemas"},
+		{"properties as a list", `{"properties":[]}`, "object of schemas"},
+		{"allOf as an object", `{"allOf":{}}`, "array of schemas"},
 		{"an empty allOf", `{"allOf":[]}`, "/allOf"},
-		{"a misspelt keyword", `{"requierd":["a"]}`, "@requierd-which-not-supported"},
+		{"a misspelt keyword", `{"requierd":["a"]}`, "requierd, which is not a supported"},
 		{"a misspelt keyword within", `{"properties":{"a":{"maxlength":3}}}`, "at /properties/a has maxlength"},
-		{"definitions of an older draft", `{"definitions":{}}`, "@not-supported-draft-2020-12-keyword"},
+		{"definitions of an older draft", `{"definitions":{}}`, "not a supported draft 2020-12 keyword"},
 		{"an older draft", `{"$schema":"http://json-schema.org/draft-07/schema#"}`, "2020-12"},
-		{"another draft within", `{"$defs":{"a":{"$schema":"https://json-schema.org/draft/2020-12/schema"}}}`, "@only-at-the-top-level"},
+		{"another draft within", `{"$defs":{"a":{"$schema":"https://json-schema.org/draft/2020-12/schema"}}}`, "only at the top level"},
 		{"its own dialect", `{"$schema":"https://acme.example/dialect"}`, "2020-12"},
-		{"an identifier", `{"$id":"https://acme.example/"}`, "@not-supported-draft-2020-12-keyword"},
-		{"an anchor", `{"$anchor":"a"}`, "@not-supported-draft-2020-12-keyword"},
-		{"a dynamic reference", `{"$dynamicRef":"#a"}`, "@not-supported-draft-2020-12-keyword"},
-		{"a vocabulary", `{"$vocabulary":{}}`, "@not-supported-draft-2020-12-keyword"},
-		{"content that is not checked", `{"contentEncoding":"base64"}`, "@not-supported-draft-2020-12-keyword"},
-		{"a format that is not checked", `{"format":"credit-card"}`, "@must-be-one"},
-		{"a format that is no text", `{"format":1}`, "@must-be-one"},
-		{"a reference to the web", `{"$ref":"https://acme.example/schema"}`, "@within-this-one"},
-		{"a reference to a file", `{"$ref":"file:///etc/passwd"}`, "@within-this-one"},
-		{"a reference to a path", `{"$ref":"other.json#/a"}`, "@within-this-one"},
-		{"a reference to the draft", `{"$ref":"https://json-schema.org/draft/2020-12/schema"}`, "@within-this-one"},
-		{"a reference to an anchor", `{"$ref":"#a"}`, "@within-this-one"},
-		{"a reference with an escape", `{"$ref":"#/%24defs/a","$defs":{"a":true}}`, "@within-this-one"},
-		{"a reference to nothing", `{"$ref":"#/$defs/a"}`, "@within-this-one"},
-		{"a reference to no schema", `{"enum":[{"minimum":"x"}],"$ref":"#/enum/0"}`, "@within-this-one"},
-		{"a reference that is no text", `{"$ref":1}`, "@within-this-one"},
-		{"a reference to itself", `{"$ref":"#"}`, "@refers-to-itself"},
-		{"a loop of references", `{"$ref":"#/$defs/a","$defs":{"a":{"anyOf":[{"$ref":"#/$defs/b"}]},"b":{"not":{"$ref":"#/$defs/a"}}}}`, "@refers-to-itself"},
-		{"a loop that nothing uses", `{"$defs":{"a":{"$ref":"#/$defs/a"}}}`, "@refers-to-itself"},
+		{"an identifier", `{"$id":"https://acme.example/"}`, "not a supported draft 2020-12 keyword"},
+		{"an anchor", `{"$anchor":"a"}`, "not a supported draft 2020-12 keyword"},
+		{"a dynamic reference", `{"$dynamicRef":"#a"}`, "not a supported draft 2020-12 keyword"},
+		{"a vocabulary", `{"$vocabulary":{}}`, "not a supported draft 2020-12 keyword"},
+		{"content that is not checked", `{"contentEncoding":"base64"}`, "not a supported draft 2020-12 keyword"},
+		{"a format that is not checked", `{"format":"credit-card"}`, "must be one of"},
+		{"a format that is no text", `{"format":1}`, "must be one of"},
+		{"a reference to the web", `{"$ref":"https://acme.example/schema"}`, "within this one"},
+		{"a reference to a file", `{"$ref":"file:///etc/passwd"}`, "within this one"},
+		{"a reference to a path", `{"$ref":"other.json#/a"}`, "within this one"},
+		{"a reference to the draft", `{"$ref":"https://json-schema.org/draft/2020-12/schema"}`, "within this one"},
+		{"a reference to an anchor", `{"$ref":"#a"}`, "within this one"},
+		{"a reference with an escape", `{"$ref":"#/%24defs/a","$defs":{"a":true}}`, "within this one"},
+		{"a reference to nothing", `{"$ref":"#/$defs/a"}`, "within this one"},
+		{"a reference to no schema", `{"enum":[{"minimum":"x"}],"$ref":"#/enum/0"}`, "within this one"},
+		{"a reference that is no text", `{"$ref":1}`, "within this one"},
+		{"a reference to itself", `{"$ref":"#"}`, "refers to itself"},
+		{"a loop of references", `{"$ref":"#/$defs/a","$defs":{"a":{"anyOf":[{"$ref":"#/$defs/b"}]},"b":{"not":{"$ref":"#/$defs/a"}}}}`, "refers to itself"},
+		{"a loop that nothing uses", `{"$defs":{"a":{"$ref":"#/$defs/a"}}}`, "refers to itself"},
 		{"a pattern that is none", `{"pattern":"("}`, "missing closing"},
 		{"a pattern with a look ahead", `{"pattern":"(?!a)"}`, "RE2"},
 		{"a pattern of properties that is none", `{"patternProperties":{"(":true}}`, "missing closing"},
-		{"a pattern that multiplies", `{"pattern":"((ab){30}){30}c{999}"}`, "@fewer-repetitions"},
-		{"patterns that add up", `{"patternProperties":{"(a{40}){20}":true,"(b{40}){20}":true,"(c{40}){20}":true}}`, "@too-often"},
+		{"a pattern that multiplies", `{"pattern":"((ab){30}){30}c{999}"}`, "fewer repetitions"},
+		{"patterns that add up", `{"patternProperties":{"(a{40}){20}":true,"(b{40}){20}":true,"(c{40}){20}":true}}`, "too expensive"},
 		{"a pattern too long", `{"pattern":"` + strings.Repeat("a", 1025) + `"}`, "1024"},
-		{"a bound too large", `{"maxLength":2147483648}`, "@whole-number"},
-		{"a bound with an exponent", `{"maxLength":1e400}`, "@whole-number"},
-		{"a negative bound", `{"minItems":-1}`, "@whole-number"},
-		{"too large an exponent", `{"maximum":1e2000000}`, "@cannot-validate"},
-		{"too small a divisor", `{"multipleOf":1e-99999999}`, "@cannot-validate"},
+		{"a bound too large", `{"maxLength":2147483648}`, "whole number"},
+		{"a bound with an exponent", `{"maxLength":1e400}`, "whole number"},
+		{"a negative bound", `{"minItems":-1}`, "whole number"},
+		{"too large an exponent", `{"maximum":1e2000000}`, "cannot validate"},
+		{"too small a divisor", `{"multipleOf":1e-99999999}`, "cannot validate"},
 		{"a divisor of zero", `{"multipleOf":0}`, "/multipleOf"},
 		{"too long", `{"title":"` + strings.Repeat("x", rawjson.MaxSize) + `"}`, "64 KiB"},
 		{"too deep", strings.Repeat(`{"not":`, 65) + `{}` + strings.Repeat(`}`, 65), "64 deep"},
-		{"a billion laughs", laughs(12), "@too-often"},
-		{"looks that double with each level", `{"additionalProperties":{"allOf":[{"$ref":"#"},{"$ref":"#"}]}}`, "@too-often"},
-		{"looks that double by overlapping", `{"properties":{"a":{"$ref":"#"}},"patternProperties":{"a":{"$ref":"#"}}}`, "@too-often"},
-		{"too large an enum", `{"enum":["` + strings.Join(list(5000, "role"), `","`) + `"]}`, "@too-often"},
+		{"a billion laughs", laughs(12), "too expensive"},
+		{"looks that double with each level", `{"additionalProperties":{"allOf":[{"$ref":"#"},{"$ref":"#"}]}}`, "too expensive"},
+		{"looks that double by overlapping", `{"properties":{"a":{"$ref":"#"}},"patternProperties":{"a":{"$ref":"#"}}}`, "too expensive"},
+		{"too large an enum", `{"enum":["` + strings.Join(list(5000, "role"), `","`) + `"]}`, "too expensive"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, err := compileSchema(jsontext.Value(c.schema))
-			if s != nil || err == nil || !wording.Says(t, err.Error(), c.says) {
+			if s != nil || err == nil || !strings.Contains(err.Error(), c.says) {
 				t.Fatalf("%v, want … %s", err, c.says)
 			}
 			if plainOneLine(err.Error()) != nil {
@@ -217,7 +216,7 @@ func TestSchemaFetchesNothing(t *testing.T) {
 		if err := c.AddResource(schemaURL, map[string]any{"$ref": ref}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Compile(schemaURL); err == nil || !wording.Says(t, err.Error(), "@another-document") {
+		if _, err := c.Compile(schemaURL); err == nil || !strings.Contains(err.Error(), "another document") {
 			t.Errorf("%s: %v", ref, err)
 		}
 	}

@@ -2,11 +2,10 @@ package sealing_test
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestAutoUnsealEndsWithAnyUnseal(t *testing.T) {
@@ -30,7 +29,7 @@ func TestAutoUnsealEndsWithAnyUnseal(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Sealing.AutoUnseal(t.Context()) // returns at once, because an operator sealed the node
-	if st := n.Sealing.SealStatus(); !st.Sealed || !wording.Says(t, st.Waiting, "@an-operator-sealed") {
+	if st := n.Sealing.SealStatus(); !st.Sealed || !strings.Contains(st.Waiting, "an operator sealed") {
 		t.Errorf("%+v", st)
 	}
 	n.Unseal()
@@ -80,7 +79,7 @@ func TestAutoUnsealGivesUpWithItsContext(t *testing.T) {
 	for n.Sealing.SealStatus().Waiting == "" {
 		time.Sleep(time.Millisecond)
 	}
-	if h := n.Sys.Health(); !wording.Says(t, h.Why, "@the-exec-seal-a-unreachable") || h.Serving {
+	if h := n.Sys.Health(); !strings.Contains(h.Why, "the exec seal a: unreachable") || h.Serving {
 		t.Errorf("%+v", h)
 	}
 	cancel()

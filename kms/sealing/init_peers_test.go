@@ -2,12 +2,12 @@ package sealing
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/members"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestInitNeedsEveryPeerToHaveNoCluster(t *testing.T) {
@@ -27,14 +27,14 @@ func TestInitNeedsEveryPeerToHaveNoCluster(t *testing.T) {
 	}{
 		{peers{self}, ""},
 		{peers{empty, self, self}, ""},
-		{peers{empty}, "@does-not-have-this-node"},
-		{peers{self, down, rival, member}, "@b-has-one-already"},
-		{peers{self, down, rival}, "@init-begun-at-c"},
-		{peers{self, crashed}, "@init-begun-at-d"},
-		{peers{self, empty, down}, "@e-cannot-asked-whether-one-refused"},
+		{peers{empty}, "doesn't list this node"},
+		{peers{self, down, rival, member}, "b is already initialized"},
+		{peers{self, down, rival}, "has already begun at c"},
+		{peers{self, crashed}, "has already begun at d"},
+		{peers{self, empty, down}, "whether e is already initialized: refused"},
 	} {
 		err := judgePeers(c.answers, "mine")
-		if c.want == "" && err != nil || c.want != "" && !(errors.Is(err, errs.BadRequest) && wording.Says(t, err.Error(), c.want)) {
+		if c.want == "" && err != nil || c.want != "" && !(errors.Is(err, errs.BadRequest) && strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%v: got %v, want %q", c.answers, err, c.want)
 		}
 	}

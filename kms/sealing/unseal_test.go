@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -16,7 +17,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestWrongSharesAreSlowedDown(t *testing.T) {
@@ -106,7 +106,7 @@ func TestFewSharesWaitAtATime(t *testing.T) {
 	}
 	defer joining.Close()
 	joining.Sealing.FillShareWaits()
-	if _, err := joining.Sealing.VerifyShare(node.Origin{}, "00"); !errors.Is(err, errs.NoLeader) || !wording.Says(t, err.Error(), "@wait-already") {
+	if _, err := joining.Sealing.VerifyShare(node.Origin{}, "00"); !errors.Is(err, errs.NoLeader) || !strings.Contains(err.Error(), "waiting shares") {
 		t.Errorf("one share too many: %v", err)
 	}
 	// A share that can be judged needs no place, so the limit cannot be used to keep a node sealed.

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/snapshot"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // swappedFile is a file whose content changes when it is rewound.
@@ -93,7 +93,7 @@ func TestTombstonesAreNoOlderForACheckpoint(t *testing.T) {
 	n.Key("web", "ed25519")
 	for _, step := range []func(){func() {}, n.Restart} { // after a new epoch, the refusal needs no shares
 		step()
-		if err := restore(); !errors.Is(err, errs.BadSnapshot) || !wording.Says(t, err.Error(), "@use-newer-tombstones") {
+		if err := restore(); !errors.Is(err, errs.BadSnapshot) || !strings.Contains(err.Error(), "use newer tombstones") {
 			t.Errorf("tombstones from before a change: %v", err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -11,7 +12,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestOutOfOrderCommandNumbersAreCorruption(t *testing.T) {
@@ -92,7 +92,7 @@ func TestUnknownKindIsCorruption(t *testing.T) {
 		t.Fatal(err)
 	}
 	var corruption *stateerr.Corruption
-	if _, err := Decode(b); !errors.As(err, &corruption) || !wording.Says(t, err.Error(), "@upgrade") {
+	if _, err := Decode(b); !errors.As(err, &corruption) || !strings.Contains(err.Error(), "upgrade") {
 		t.Fatalf("got %v", err)
 	}
 }

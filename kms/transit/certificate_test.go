@@ -87,7 +87,7 @@ func TestCSRIsSignedByTheVersion(t *testing.T) {
 		{"ed25519", 0, "", errs.VersionState, "suspended"},
 		{"ecdsa-p256", 1, "", errs.VersionTooOld, ""},
 		{"ecdsa-p256", 3, "", errs.VersionTooNew, ""},
-		{"ecdsa-p256", 0, "CN=web", errs.BadRequest, "@must-be-pem"},
+		{"ecdsa-p256", 0, "CN=web", errs.BadRequest, "must be PEM"},
 		{"ecdsa-p256", 0, pemText("CERTIFICATE REQUEST", der[1:]), errs.BadRequest, "PKCS #10"},
 		{"acme", 0, "", errs.KeyBound, ""},
 		{"aes", 0, "", errs.KeyTypeUnsupported, "does not support signing"}, // Vault's text, which must not change
@@ -114,19 +114,19 @@ func TestCertificateChainIsStoredWithItsVersion(t *testing.T) {
 	first, second := n.certificate(n.version("k", 1).Public, false), n.certificate(n.version("k", 2).Public, false)
 	leaf, ca := pemText("CERTIFICATE", first), pemText("CERTIFICATE", n.certificate(n.version("k", 1).Public, true))
 	for chain, why := range map[string]string{
-		"":                                 "@must-be-pem",
-		leaf + ca[:100]:                    "@complete-blocks",
-		leaf:                               "@it-is-for-version-1",
-		ca + leaf:                          "@not-a-leaf",
-		leaf + leaf:                        "@more-than-one-leaf",
-		leaf + strings.Repeat(ca, 16):      "@the-limit-is-16",
-		pemText("CERTIFICATE", first[:99]): "@not-a-valid-x-509",
+		"":                                 "must be PEM",
+		leaf + ca[:100]:                    "complete blocks",
+		leaf:                               "it is for version 1",
+		ca + leaf:                          "not a leaf",
+		leaf + leaf:                        "more than one leaf",
+		leaf + strings.Repeat(ca, 16):      "the limit is 16",
+		pemText("CERTIFICATE", first[:99]): "not a valid X.509",
 		pemText("CERTIFICATE", make([]byte, 65<<10)): "64 KiB",
 	} {
 		n.wantError(set("k", 0, chain), errs.BadRequest, why)
 	}
 	_, err := export("k")
-	n.wantError(err, errs.BadRequest, "@store-one-with-set-certificate")
+	n.wantError(err, errs.BadRequest, "signet key set-certificate")
 
 	n.Succeeds(set("k", 1, leaf))
 	longest := leaf + strings.Repeat(ca, 15)
@@ -146,9 +146,9 @@ func TestCertificateChainIsStoredWithItsVersion(t *testing.T) {
 	n.setState("k", 1, keystate.Compromised)
 	n.wantError(set("k", 1, leaf), errs.VersionState, "compromised")
 	_, err = export("k")
-	n.wantError(err, errs.BadRequest, "@is-in-use")
+	n.wantError(err, errs.BadRequest, "is usable")
 	_, err = export(n.Key("aes", "aes256-gcm96").Name)
-	n.wantError(err, errs.KeyTypeUnsupported, "@not-supported")
+	n.wantError(err, errs.KeyTypeUnsupported, "not supported")
 	n.Issuer("acme", "ES256", `{}`)
 	n.wantError(set("acme", 0, leaf), errs.KeyBound, "")
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func createDerived(t testing.TB, n *kmstest.Node, name string, convergent bool) transit.KeyRef {
@@ -59,7 +58,7 @@ func TestOnlyRandomNoncesAreCounted(t *testing.T) {
 	_, decrypt := n.Transit.Decrypt(n.RootCall("transit/decrypt/public"), ref, items, false)
 	_, rewrap := n.Transit.Rewrap(n.RootCall("transit/rewrap/public"), ref, items, false)
 	for _, err := range []error{decrypt, rewrap} {
-		if !errors.Is(err, errs.KeyTypeUnsupported) || !wording.Says(t, err.Error(), "@private-key") {
+		if !errors.Is(err, errs.KeyTypeUnsupported) || !strings.Contains(err.Error(), "private key") {
 			t.Errorf("without the private key: %v", err)
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func pemText(label string, der []byte) string {
@@ -62,22 +61,22 @@ func TestPublicKeyIsImportedAndCompleted(t *testing.T) {
 	n.Restart()
 	n.Succeeds(n.verifies("k", transit.Item{Signature: signature}))
 	_, err = n.Sign(n.ref("k"))
-	n.wantError(err, errs.KeyTypeUnsupported, "@only-a-public-key")
-	n.wantError(n.verifies("k", transit.Item{HMAC: signature}), errs.KeyTypeUnsupported, "@only-a-public-key")
+	n.wantError(err, errs.KeyTypeUnsupported, "only a public key")
+	n.wantError(n.verifies("k", transit.Item{HMAC: signature}), errs.KeyTypeUnsupported, "only a public key")
 	_, err = n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/k/rotate"), n.ref("k"))
 	n.wantError(err, errs.RotationNotAllowed, "import_version")
 
-	n.wantError(n.importVersion("k", next{PublicKey: public[0]}), errs.BadRequest, "@version-1-of-k-already")
+	n.wantError(n.importVersion("k", next{PublicKey: public[0]}), errs.BadRequest, "already imported as version 1 of k")
 	n.Succeeds(n.importVersion("k", next{PublicKey: public[1]}))
-	n.wantError(n.importVersion("k", next{KeyImport: wrapped[1], Version: wire.IntOf(1)}), errs.BadRequest, "@version-2-of-k-already")
-	n.wantError(n.importVersion("k", next{KeyImport: wrapped[2], Version: wire.IntOf(1)}), errs.KeyRejected, "@does-not-match")
-	n.wantError(n.importVersion("k", next{PublicKey: public[2], Version: wire.IntOf(1)}), errs.BadRequest, "@has-a-public-key-already")
-	n.wantError(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(3)}), errs.VersionTooNew, "@no-version-3")
-	n.wantError(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(0)}), errs.BadRequest, "@positive")
-	n.wantError(n.importVersion("k", next{KeyImport: wrapped[2], PublicKey: public[3]}), errs.KeyRejected, "@does-not-belong")
+	n.wantError(n.importVersion("k", next{KeyImport: wrapped[1], Version: wire.IntOf(1)}), errs.BadRequest, "already imported as version 2 of k")
+	n.wantError(n.importVersion("k", next{KeyImport: wrapped[2], Version: wire.IntOf(1)}), errs.KeyRejected, "does not match")
+	n.wantError(n.importVersion("k", next{PublicKey: public[2], Version: wire.IntOf(1)}), errs.BadRequest, "has a public key already")
+	n.wantError(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(3)}), errs.VersionTooNew, "no version 3")
+	n.wantError(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(0)}), errs.BadRequest, "positive")
+	n.wantError(n.importVersion("k", next{KeyImport: wrapped[2], PublicKey: public[3]}), errs.KeyRejected, "does not belong")
 	kid := n.version("k", 1).KID
 	n.Succeeds(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(1)}))
-	n.wantError(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(1)}), errs.BadRequest, "@has-its-private-key")
+	n.wantError(n.importVersion("k", next{KeyImport: wrapped[0], Version: wire.IntOf(1)}), errs.BadRequest, "already has a private key")
 	r, err := n.Transit.Sign(n.RootCall("transit/sign/k"), n.ref("k"), transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("hello"), Version: 1}}, false)
 	if err != nil || r[0].Text != signature || n.version("k", 1).KID != kid {
 		t.Errorf("the completed version signs %v: %v", r, err)
@@ -91,14 +90,14 @@ func TestPublicKeyIsImportedAndCompleted(t *testing.T) {
 	n.Succeeds(n.importKey("copy", wire.KeyImportRequest{Type: "ed25519", PublicKey: public[2]}))
 	n.setState("k", 3, keystate.Compromised)
 	n.wantError(n.importVersion("k", next{KeyImport: wrapped[2], Version: wire.IntOf(3)}), errs.VersionState, "compromised")
-	n.wantError(n.importVersion("copy", next{KeyImport: wrapped[2]}), errs.BadRequest, "@this-key-was-compromised")
-	n.wantError(n.importKey("again", wire.KeyImportRequest{Type: "ed25519", PublicKey: public[2]}), errs.BadRequest, "@this-key-was-compromised")
+	n.wantError(n.importVersion("copy", next{KeyImport: wrapped[2]}), errs.BadRequest, "was marked as compromised")
+	n.wantError(n.importKey("again", wire.KeyImportRequest{Type: "ed25519", PublicKey: public[2]}), errs.BadRequest, "was marked as compromised")
 	n.Succeeds(n.importVersion("copy", next{KeyImport: wrapped[3]})) // another key is the next version
 	if !n.version("copy", 1).PublicOnly() || n.Latest("copy").Number != 2 {
 		t.Error("another private key did not become version 2")
 	}
 
-	n.wantError(n.importKey("derived", wire.KeyImportRequest{Type: "ed25519", Derived: wire.BoolOf(true), PublicKey: public[3]}), errs.BadRequest, "@derived-key-cannot")
+	n.wantError(n.importKey("derived", wire.KeyImportRequest{Type: "ed25519", Derived: wire.BoolOf(true), PublicKey: public[3]}), errs.BadRequest, "derived key cannot")
 	secret, err := client.WrapKey(pemText("PUBLIC KEY", wrapping.Public), keys[0].Seed())
 	n.Succeeds(err)
 	n.Succeeds(n.importKey("derived", wire.KeyImportRequest{KeyImport: secret, Derived: wire.BoolOf(true), ConvergentEncryption: wire.BoolOf(true)}))
@@ -118,13 +117,13 @@ func TestPublicKeysThatAreRefused(t *testing.T) {
 		why       string
 	}{
 		{"", ec, errs.KeyRejected, "does not support public_key import"}, // Vault's text, which must not change
-		{"ecdsa-p384", ec, errs.KeyRejected, "@on-p-256"},
+		{"ecdsa-p384", ec, errs.KeyRejected, "on P-256"},
 		{"rsa-4096", pemText("PUBLIC KEY", rsa.Versions[0].Public), errs.KeyRejected, "2048 bits"},
-		{"ed25519", n.publicPEM(make(ed25519.PublicKey, 32)).Value, errs.KeyRejected, "@not-a-valid-public-key"},
-		{"ecdsa-p256", "PEM", errs.BadRequest, "@must-be-pem"},
-		{"ecdsa-p256", ec + ec, errs.BadRequest, "@the-limit-is-1"},
-		{"ecdsa-p256", ec + pemText("EC PRIVATE KEY", []byte("secret")), errs.BadRequest, "@holds-a-private-key"},
-		{"ecdsa-p256", ec + strings.Repeat(" ", 128<<10), errs.BadRequest, "@larger-than"},
+		{"ed25519", n.publicPEM(make(ed25519.PublicKey, 32)).Value, errs.KeyRejected, "not a valid public key"},
+		{"ecdsa-p256", "PEM", errs.BadRequest, "must be PEM"},
+		{"ecdsa-p256", ec + ec, errs.BadRequest, "the limit is 1"},
+		{"ecdsa-p256", ec + pemText("EC PRIVATE KEY", []byte("secret")), errs.BadRequest, "contains a private key"},
+		{"ecdsa-p256", ec + strings.Repeat(" ", 128<<10), errs.BadRequest, "larger than"},
 	} {
 		n.wantError(n.importKey("bad", wire.KeyImportRequest{Type: c.typ, PublicKey: wire.StringOf(c.text)}), c.want, c.why)
 	}
@@ -139,12 +138,12 @@ func TestPublicOnlyVersionsOfABackup(t *testing.T) {
 			e := p.at("keys", "2")
 			e["key"], e["ec_d"], e["rsa_key"] = nil, nil, nil
 		})
-		if _, warnings := n.mustRestore(typ, public, false); !wording.Says(t, warnings, "@only-a-public-key-1") {
+		if _, warnings := n.mustRestore(typ, public, false); !strings.Contains(warnings, "only a public key for 1 of") {
 			t.Errorf("%s has the warnings %q", typ, warnings)
 		}
 		n.Succeeds(n.verifies(typ, transit.Item{Signature: s.Signatures[1]}))
 		_, err := n.Transit.SignCSR(t.Context(), n.RootCall("transit/keys/"+typ+"/csr"), n.ref(typ), wire.CSRRequest{})
-		n.wantError(err, errs.KeyTypeUnsupported, "@only-a-public-key")
+		n.wantError(err, errs.KeyTypeUnsupported, "only a public key")
 		if typ == "rsa-2048" { // a token is encrypted to the public key, and cannot be decrypted here
 			n.Issuer("acme", "EdDSA", `{}`)
 			n.Profile("acme", "sealed", `{"encrypt": {"alg": "RSA-OAEP-256", "enc": "A256GCM", "transit_key": "rsa-2048"}}`)
@@ -152,6 +151,6 @@ func TestPublicOnlyVersionsOfABackup(t *testing.T) {
 		}
 		n.mustRestore(typ, s.Backup, true)
 		n.Succeeds(n.verifies(typ, transit.Item{HMAC: s.HMACs[1]}))
-		n.wantRefused(typ, public, true, errs.BadRequest, "@its-version-2-is-not")
+		n.wantRefused(typ, public, true, errs.BadRequest, "its version 2 is not")
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // beforeProposal is a context that runs a hook just before a write is proposed to raft. It relies
@@ -209,9 +208,9 @@ func TestTrimErasesOldVersions(t *testing.T) {
 	for _, c := range []struct {
 		dec, enc, to int64
 		text         string
-	}{{1, 0, 0, "at least 1"}, {1, 0, -1, "at least 1"}, {3, 0, 3, "min_encryption_version"}, {3, 3, 4, "@at-most"}, {3, 3, 1 << 40, "@at-most"}} {
+	}{{1, 0, 0, "at least 1"}, {1, 0, -1, "at least 1"}, {3, 0, 3, "min_encryption_version"}, {3, 3, 4, "at most"}, {3, 3, 1 << 40, "at most"}} {
 		config(c.dec, c.enc)
-		if err := trim(c.to); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), c.text) {
+		if err := trim(c.to); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("trim to %d: %v", c.to, err)
 		}
 	}
@@ -220,7 +219,7 @@ func TestTrimErasesOldVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := trim(2); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), "@cannot-be-lowered") {
+	if err := trim(2); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "cannot be lowered") {
 		t.Errorf("lowering min_available_version to 2: %v", err)
 	}
 	info, err := n.Transit.ReadKey(n.Call(n.Root, "GET", "transit/keys/web"), ref, transit.VersionRange{})

@@ -13,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // backupSample is a key backup with the output of each version for the message "hello". The module
@@ -125,7 +124,7 @@ func (n vaultRoad) wantRefused(name, backup string, force bool, want error, text
 
 func (n vaultRoad) wantError(err, want error, text string) {
 	n.T.Helper()
-	if !errors.Is(err, want) || !wording.Says(n.T, err.Error(), text) {
+	if !errors.Is(err, want) || !strings.Contains(err.Error(), text) {
 		n.T.Errorf("got %v, want %q (%v)", err, text, want)
 	}
 }

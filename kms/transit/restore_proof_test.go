@@ -20,8 +20,8 @@ func TestForcedRestoreDoesNotTakeOverAPublicKey(t *testing.T) {
 	first.Backup = public.before(t, 1)
 	n.mustRestore("partner", first.Backup, false)
 	n.mustRestore("partner", first.Backup, true)
-	n.wantRefused("partner", public.Backup, true, errs.BadRequest, "@cannot-add-a-version")
-	n.wantRefused("partner", first.edited(t, func(p, _ backupObject) { p["min_encryption_version"] = 1 }), true, errs.BadRequest, "@cannot-change-a-setting")
+	n.wantRefused("partner", public.Backup, true, errs.BadRequest, "cannot add a version")
+	n.wantRefused("partner", first.edited(t, func(p, _ backupObject) { p["min_encryption_version"] = 1 }), true, errs.BadRequest, "cannot change a setting")
 	if k, _ := n.mustRestore("partner", whole.Backup, true); k.Latest != whole.Latest || k.Versions[0].PublicOnly() {
 		t.Errorf("a backup with the private key made it %+v", k.Key)
 	}

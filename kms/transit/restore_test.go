@@ -17,7 +17,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestRestoredKeysAcceptTheOutputOfVault(t *testing.T) {
@@ -30,11 +29,11 @@ func TestRestoredKeysAcceptTheOutputOfVault(t *testing.T) {
 				k.MinAvailable != s.First || k.MinDecryption != s.MinDecryption || k.Latest != s.Latest || len(k.Versions) != len(s.HMACs) {
 				t.Errorf("%s is restored as %+v", name, k.Key)
 			}
-			if !wording.Says(t, warnings, "@exportable-and-allow-plaintext-backup-now-false") || strings.Contains(warnings, "does not count") != (k.Type.ShortNonce() && !k.Convergent) {
+			if !strings.Contains(warnings, "exportable and allow_plaintext_backup are now false") || strings.Contains(warnings, "does not count") != (k.Type.ShortNonce() && !k.Convergent) {
 				t.Errorf("%s has the warnings %q", name, warnings)
 			}
 			if s.First < s.MinDecryption {
-				n.wantError(n.verifies(name, transit.Item{HMAC: s.HMACs[0]}), errs.VersionTooOld, "@too-old")
+				n.wantError(n.verifies(name, transit.Item{HMAC: s.HMACs[0]}), errs.VersionTooOld, "too old")
 				n.configure(name, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(int(s.First))})
 			}
 			var context transit.Field
@@ -108,13 +107,13 @@ func TestRestoreTakesBackupsAsPeopleBringThem(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"No value found at transit/backup/k":          "@not-a-key-backup",
-		`{"errors":["permission denied"]}`:            "@not-a-key-backup",
-		"\n":                                          "@not-a-key-backup",
-		b[:len(b)/2]:                                  "@cut-off",
-		"backup " + b + "\nbackup: " + b:              "@several-backups",
-		b + strings.Repeat(" ", keyring.MaxBackup):    "@larger-than-8-mib",
-		`{"policy":[` + strings.Repeat("{},", 40_000): "@too-many-versions",
+		"No value found at transit/backup/k":          "not a key backup",
+		`{"errors":["permission denied"]}`:            "not a key backup",
+		"\n":                                          "not a key backup",
+		b[:len(b)/2]:                                  "truncated",
+		"backup " + b + "\nbackup: " + b:              "several backups",
+		b + strings.Repeat(" ", keyring.MaxBackup):    "larger than 8 MiB",
+		`{"policy":[` + strings.Repeat("{},", 40_000): "too many versions",
 	} {
 		n.wantRefused("bad", text, false, errs.KeyRejected, want)
 	}
@@ -135,41 +134,41 @@ func TestRestoreRefusesWhatItWouldMisread(t *testing.T) {
 	}{
 		{"vault", "aes256-gcm96", policy("type", 10), "type managed_key"},
 		{"vault", "aes256-gcm96", policy("type", 13), "type aes256-cmac"},
-		{"vault", "aes256-gcm96", policy("type", 14), "@ml-dsa-of-vault-enterprise"},
+		{"vault", "aes256-gcm96", policy("type", 14), "ml-dsa of Vault Enterprise"},
 		{"vault", "aes256-gcm96", policy("type", -1), "type number -1"},
 		{"openbao", "aes256-gcm96", policy("type", 10000), "type number 10000"},
-		{"openbao", "xchacha20-poly1305", policy("soft_deleted", nil), "@ambiguous"},
+		{"openbao", "xchacha20-poly1305", policy("soft_deleted", nil), "ambiguous"},
 		{"openbao", "aes256-gcm96", policy("soft_deleted", true), "soft-deleted"},
 		{"vault", "aes256-gcm96", policy("version_template", "k{{version}}:"), "version_template"},
 		{"vault", "aes256-gcm96-derived", policy("kdf", 0), "hmac-sha256-counter"},
-		{"vault", "aes256-gcm96-convergent", entry("convergent_version", 2), "@version-2-of-backup-key-not"},
-		{"vault", "aes256-gcm96-convergent", entry("convergent_version", 0), "@version-1-of-convergent"},
-		{"vault", "aes256-gcm96", policy("convergent_encryption", true), "@derived-or-convergent"},
-		{"vault", "aes256-gcm96", policy("min_decryption_version", 3), "@contradict"},
-		{"vault", "aes256-gcm96", policy("min_encryption_version", 1), "@contradict"},
-		{"vault", "aes256-gcm96", policy("latest_version", 0), "@contradict"},
-		{"vault", "aes256-gcm96", policy("latest_version", 5000), "@too-many-versions"},
-		{"vault", "aes256-gcm96", policy("latest_version", "2"), "@cut-off-or-altered"},
-		{"vault", "aes256-gcm96", func(_, whole o) { whole["archived_keys"] = nil }, "@version-1-of-backup-key-not"},
-		{"vault", "trimmed", policy("archive_min_version", 2), "@it-is-missing"},
-		{"vault", "aes256-gcm96", entry("key", bytesOf(16)), "@it-has-16-bytes"},
-		{"vault", "aes256-gcm96", entry("key", nil), "@it-has-no-key"},
-		{"vault", "aes256-gcm96", entry("key", bytes.Repeat(bytesOf(90), 20)), "@cut-off-or-altered"},
-		{"vault", "aes256-gcm96", entry("hmac_key", bytesOf(31)), "@hmac-key"},
-		{"vault", "aes256-gcm96", entry("time", "2300-01-01T00:00:00Z"), "@creation-time"},
-		{"vault", "ed25519", entry("key", bytesOf(64)), "@do-not-belong-together"},
-		{"vault", "ecdsa-p256", entry("ec_d", 7), "@do-not-belong-together"},
+		{"vault", "aes256-gcm96-convergent", entry("convergent_version", 2), "version 2 of the backup: can't import the key: it uses version 2 of convergent"},
+		{"vault", "aes256-gcm96-convergent", entry("convergent_version", 0), "version 1 of convergent"},
+		{"vault", "aes256-gcm96", policy("convergent_encryption", true), "derived or convergent"},
+		{"vault", "aes256-gcm96", policy("min_decryption_version", 3), "contradict"},
+		{"vault", "aes256-gcm96", policy("min_encryption_version", 1), "contradict"},
+		{"vault", "aes256-gcm96", policy("latest_version", 0), "contradict"},
+		{"vault", "aes256-gcm96", policy("latest_version", 5000), "too many versions"},
+		{"vault", "aes256-gcm96", policy("latest_version", "2"), "truncated or altered"},
+		{"vault", "aes256-gcm96", func(_, whole o) { whole["archived_keys"] = nil }, "version 1 of the backup: can't import the key: it is missing"},
+		{"vault", "trimmed", policy("archive_min_version", 2), "it is missing"},
+		{"vault", "aes256-gcm96", entry("key", bytesOf(16)), "it has 16 bytes"},
+		{"vault", "aes256-gcm96", entry("key", nil), "key material is missing"},
+		{"vault", "aes256-gcm96", entry("key", bytes.Repeat(bytesOf(90), 20)), "truncated or altered"},
+		{"vault", "aes256-gcm96", entry("hmac_key", bytesOf(31)), "hmac key"},
+		{"vault", "aes256-gcm96", entry("time", "2300-01-01T00:00:00Z"), "creation time"},
+		{"vault", "ed25519", entry("key", bytesOf(64)), "malformed or inconsistent"},
+		{"vault", "ecdsa-p256", entry("ec_d", 7), "malformed or inconsistent"},
 		{"vault", "ecdsa-p256", entry("ec_d", -7), "malformed"},
 		{"vault", "ecdsa-p384", policy("type", 1), "malformed"},
 		{"vault", "rsa-2048", policy("type", 4), "malformed"},
 		{"vault", "rsa-2048", func(p, _ o) { p.at("keys", "2", "rsa_key")["Primes"] = []int{0, 0} }, "malformed"},
-		{"vault", "rsa-2048", func(p, _ o) { p.at("keys", "2", "rsa_key")["D"] = 3 }, "@do-not-belong-together"},
+		{"vault", "rsa-2048", func(p, _ o) { p.at("keys", "2", "rsa_key")["D"] = 3 }, "malformed or inconsistent"},
 	} {
 		n.wantRefused("bad", backupSampleOf(t, c.library, c.sample).edited(t, c.change), false, errs.KeyRejected, c.want)
 	}
 	s := backupSampleOf(t, "vault", "aes256-gcm96")
 	for _, name := range []string{"", "a/b", "_a", n.Root} {
-		n.wantRefused("", s.edited(t, policy("name", name)), false, errs.BadRequest, "@choose-another-one")
+		n.wantRefused("", s.edited(t, policy("name", name)), false, errs.BadRequest, "choose another one")
 	}
 	n.wantRefused("bad", s.edited(t, policy("auto_rotate_period", time.Minute)), false, errs.BadRequest, "at least an hour") // Vault's text, which must not change
 }
@@ -186,7 +185,7 @@ func TestRestoreOfManyVersionsIsOneWrite(t *testing.T) {
 		})
 	}
 	_, _, err := n.restore("many", with(2000), false)
-	n.wantError(err, errs.KeyRejected, "@backup-2000-versions-and-one-write")
+	n.wantError(err, errs.KeyRejected, "2000 versions, but only")
 	var room int
 	if _, err := fmt.Sscan(err.Error()[strings.Index(err.Error(), "but only ")+9:], &room); err != nil || room < 1300 {
 		t.Fatalf("room for %d versions: %v", room, err)
@@ -203,35 +202,35 @@ func TestForcedRestoreOnlyAdds(t *testing.T) {
 	n.mustRestore("k", s.before(t, 4), false)
 	n.setState("k", 3, keystate.Compromised)
 	n.configure("k", wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(false)})
-	n.wantRefused("k", s.Backup, false, errs.BadRequest, "@key-k-already-exists")
+	n.wantRefused("k", s.Backup, false, errs.BadRequest, `key "k" already exists`)
 	k, warnings := n.mustRestore("k", s.Backup, true)
-	if k.Latest != 6 || k.MinDecryption != 5 || k.DeletionAllowed || k.Versions[0].State != keystate.Compromised || !wording.Says(t, warnings, "@versions-added-2") {
+	if k.Latest != 6 || k.MinDecryption != 5 || k.DeletionAllowed || k.Versions[0].State != keystate.Compromised || !strings.Contains(warnings, "versions added: 2") {
 		t.Errorf("updated to %+v, with %q", k.Key, warnings)
 	}
 	if k, _ := n.mustRestore("k", s.before(t, 4), true); k.Latest != 6 || k.MinDecryption != 5 {
 		t.Errorf("an older backup set the key back to %+v", k.Key)
 	}
 	n.Succeeds(n.decrypts("k", transit.Item{Ciphertext: s.Ciphertexts[3]}))
-	n.wantRefused("copy", s.Backup, true, errs.BadRequest, "@this-key-was-compromised")
+	n.wantRefused("copy", s.Backup, true, errs.BadRequest, "was marked as compromised")
 
 	plain := backupSampleOf(t, "vault", "aes256-gcm96")
-	n.wantRefused("k", plain.Backup, true, errs.BadRequest, "@no-version-in-common")
-	n.wantRefused("k", backupSampleOf(t, "openbao", "trimmed").Backup, true, errs.BadRequest, "@version-3-not-one-in-backup")
-	n.wantRefused("k", backupSampleOf(t, "vault", "hmac").Backup, true, errs.BadRequest, "@type-aes256-gcm96")
+	n.wantRefused("k", plain.Backup, true, errs.BadRequest, "no version in common")
+	n.wantRefused("k", backupSampleOf(t, "openbao", "trimmed").Backup, true, errs.BadRequest, "its version 3 is not the one in the backup")
+	n.wantRefused("k", backupSampleOf(t, "vault", "hmac").Backup, true, errs.BadRequest, "it has the type aes256-gcm96")
 	n.wantRefused("k", backupSampleOf(t, "vault", "aes256-gcm96-derived").Backup, true, errs.BadRequest, "derivation")
 
 	n.mustRestore("forked", plain.before(t, 1), false)
 	_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/forked/rotate"), n.ref("forked"))
 	n.Succeeds(err)
-	n.wantRefused("forked", plain.Backup, true, errs.BadRequest, "@its-version-2-is-not")
+	n.wantRefused("forked", plain.Backup, true, errs.BadRequest, "its version 2 is not")
 
 	ed := backupSampleOf(t, "vault", "ed25519")
 	n.Issuer("acme", "EdDSA", `{}`)
-	n.wantRefused("acme", ed.Backup, true, errs.KeyBound, "@serves-the-issuer")
+	n.wantRefused("acme", ed.Backup, true, errs.KeyBound, "belongs to the issuer")
 	n.Succeeds(n.Delete(n.Deletable("deleted"), nil))
 	n.wantRefused("deleted", ed.Backup, true, errs.KeyDeleted, "undelete")
 	n.Succeeds(n.Delete(n.Deletable("destroyed"), kmstest.Ptr(time.Duration(0))))
-	n.wantRefused("destroyed", ed.Backup, true, errs.BadRequest, "@never-used-again")
+	n.wantRefused("destroyed", ed.Backup, true, errs.BadRequest, "never used again")
 	n.mustRestore("destroyed", backupSampleOf(t, "openbao", "trimmed").Backup, false) // its numbers start above the tombstone's
 }
 

@@ -90,15 +90,15 @@ func TestUnusableGPGKeys(t *testing.T) {
 	must(t, err)
 	k.gpg(bytes.Replace(certificate, []byte(":-----BEGIN"), []byte("-----BEGIN"), 1), "--import")
 	for _, c := range []struct{ name, args, want string }{
-		{"expired", "--export " + k.generate("ed25519", "cv25519", "2020", "1y"), "@cannot-encrypt"},
-		{"sign-only", "--export " + k.generate("ed25519", "", "2020", "never"), "@cannot-encrypt"},
-		{"future", "--ignore-time-conflict --export " + k.generate("ed25519", "cv25519", "2090", "never"), "@cannot-encrypt"},
+		{"expired", "--export " + k.generate("ed25519", "cv25519", "2020", "1y"), "cannot encrypt"},
+		{"sign-only", "--export " + k.generate("ed25519", "", "2020", "never"), "cannot encrypt"},
+		{"future", "--ignore-time-conflict --export " + k.generate("ed25519", "cv25519", "2090", "never"), "cannot encrypt"},
 		{"revoked", "--export " + revoked, "key " + strings.ToLower(revoked) + " cannot encrypt"},
-		{"private", "--export-secret-keys " + good, "@private-key"},
-		{"private subkey", "--export-secret-subkeys " + good, "@private-key"},
-		{"two keys", "--export " + good + " " + revoked, "@several-keys"},
+		{"private", "--export-secret-keys " + good, "private key"},
+		{"private subkey", "--export-secret-subkeys " + good, "private key"},
+		{"two keys", "--export " + good + " " + revoked, "several keys"},
 		{"unknown name", "--export nobody", "empty"},
-		{"message", "--trust-model=always --encrypt --recipient " + good, "@not-an-openpgp-public-key"},
+		{"message", "--trust-model=always --encrypt --recipient " + good, "not an OpenPGP public key"},
 	} {
 		for _, form := range []string{"--no-armor", "--armor"} {
 			data := k.gpg(nil, strings.Fields(form+" "+c.args)...)

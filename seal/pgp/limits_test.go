@@ -25,5 +25,5 @@ func TestKeysThatAreSlowToCheck(t *testing.T) {
 	var large bytes.Buffer
 	n := new(big.Int).Lsh(big.NewInt(1), 2047)
 	must(t, packet.NewDSAPublicKey(time.Now(), &dsa.PublicKey{Parameters: dsa.Parameters{P: n, Q: n, G: n}, Y: n}).Serialize(&large))
-	wantRefused(t, "a large q", large.String(), "@dsa-parameters")
+	wantRefused(t, "a large q", large.String(), "DSA parameters")
 }

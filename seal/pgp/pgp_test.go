@@ -14,8 +14,6 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/armor"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func must(t testing.TB, errs ...error) {
@@ -67,7 +65,7 @@ func forms(binary []byte, armored string) map[string]string {
 
 func wantRefused(t *testing.T, name, data, want string) {
 	t.Helper()
-	if key, err := Parse([]byte(data)); key != nil || err == nil || !wording.Says(t, err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+	if key, err := Parse([]byte(data)); key != nil || err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("%s: got %v, want an error with %q", name, err, want)
 	}
 }
@@ -95,22 +93,22 @@ func TestBadInput(t *testing.T) {
 	must(t, packet.NewRSAPublicKey(time.Now(), &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1), maxKeyBits), E: 65537}).Serialize(&huge))
 	for _, c := range []struct{ name, data, want string }{
 		{"blank", " \r\n", "empty"},
-		{"token", "sgt.hunter2", "@not-an-openpgp-public-key"},
+		{"token", "sgt.hunter2", "not an OpenPGP public key"},
 		{"keybase", "keybase:hunter2", "Keybase"},
-		{"two blocks", armored + armored, "@several-keys"},
-		{"first line only", armored[:37], "@not-an-openpgp-public-key"},
+		{"two blocks", armored + armored, "several keys"},
+		{"first line only", armored[:37], "not an OpenPGP public key"},
 		{"half of the armor", armored[:len(armored)/2], "export"},
-		{"one line", strings.ReplaceAll(armored, "\n", " "), "@lost-its-line-breaks"},
-		{"message", strings.ReplaceAll(armored, "PUBLIC KEY BLOCK", "MESSAGE"), "@an-encrypted-message"},
-		{"SSH key", "ssh-ed25519 AAAA hunter2", "@an-ssh-or-pem-key"},
-		{"PEM key", "-----BEGIN PUBLIC KEY-----\nhunter2", "@an-ssh-or-pem-key"},
-		{"version 5 key", "\x98\x06\x05\x67\x74\x85\x80\x16", "@a-key-of-version-5"},
-		{"version 5 subkey", withVersion5Subkey(t, binary), "@gpg-export-subkey-fingerprint"},
-		{"version 5 private key", "\x94\x06\x05\x67\x74\x85\x80\x16", "@it-is-a-private-key"},
-		{"stray character", armored[:60] + "!" + armored[61:], "@armor-is-damaged"},
+		{"one line", strings.ReplaceAll(armored, "\n", " "), "lost its line breaks"},
+		{"message", strings.ReplaceAll(armored, "PUBLIC KEY BLOCK", "MESSAGE"), "an encrypted message"},
+		{"SSH key", "ssh-ed25519 AAAA hunter2", "an SSH or PEM key"},
+		{"PEM key", "-----BEGIN PUBLIC KEY-----\nhunter2", "an SSH or PEM key"},
+		{"version 5 key", "\x98\x06\x05\x67\x74\x85\x80\x16", "a key of version 5"},
+		{"version 5 subkey", withVersion5Subkey(t, binary), "gpg --export 'SUBKEY-FINGERPRINT!'"},
+		{"version 5 private key", "\x94\x06\x05\x67\x74\x85\x80\x16", "it is a private key"},
+		{"stray character", armored[:60] + "!" + armored[61:], "armor is damaged"},
 		{"changed user id", strings.Replace(string(binary), "holder", "Holder", 1), "damaged"},
-		{"long", armored + strings.Repeat(" ", MaxKey+1-len(armored)), "@longer-than-256-kib"},
-		{"large modulus", huge.String(), "@more-than-8192-bits"},
+		{"long", armored + strings.Repeat(" ", MaxKey+1-len(armored)), "longer than 256 KiB"},
+		{"large modulus", huge.String(), "more than 8192 bits"},
 	} {
 		wantRefused(t, c.name, c.data, c.want)
 	}
@@ -129,8 +127,8 @@ func TestParseList(t *testing.T) {
 	if keys, err := ParseList([]string{b64(first), armored}, 2); err != nil || keys[0].Base64() != b64(first) || keys[1].Base64() != b64(second) {
 		t.Errorf("two keys: %v, %v", keys, err)
 	}
-	for want, texts := range map[string][]string{"@for-2-shares": {armored}, "@3-pgp-keys": {armored, armored, armored}, "@pgp-key-2-empty": {armored, ""}} {
-		if _, err := ParseList(texts, 2); err == nil || !wording.Says(t, err.Error(), want) {
+	for want, texts := range map[string][]string{"for 2 shares": {armored}, "3 PGP keys": {armored, armored, armored}, "PGP key 2: it is empty": {armored, ""}} {
+		if _, err := ParseList(texts, 2); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -11,13 +11,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func wantError(t *testing.T, err error, text string) {
 	t.Helper()
-	if (err == nil) != (text == "") || err != nil && !wording.Says(t, err.Error(), text) {
+	if (err == nil) != (text == "") || err != nil && !strings.Contains(err.Error(), text) {
 		t.Errorf("want %q: %v", text, err)
 	}
 }
@@ -41,7 +39,7 @@ func TestExecRefusesWritableDirectories(t *testing.T) {
 		dir, config := linkedCommand(t)
 		running, err := NewExec(config)
 		must(t, err)
-		for mode, text := range map[os.FileMode]string{0o775: "@the-group-of", 0o757: "@anybody-can", 0o777 | os.ModeSticky: ""} {
+		for mode, text := range map[os.FileMode]string{0o775: "the group of", 0o757: "any user can", 0o777 | os.ModeSticky: ""} {
 			must(t, os.Chmod(dir+sub, mode))
 			_, err := NewExec(config)
 			if wantError(t, err, text); text != "" {
@@ -54,7 +52,7 @@ func TestExecRefusesWritableDirectories(t *testing.T) {
 
 func TestExecRefusesOtherOwners(t *testing.T) {
 	t.Parallel()
-	wantError(t, checkCommand([]string{"/bin/cat"}, []int{4321}), "@belongs-to-user")
+	wantError(t, checkCommand([]string{"/bin/cat"}, []int{4321}), "belongs to user")
 	if os.Geteuid() != 0 {
 		return // the rest of the test changes file owners, which requires root
 	}
@@ -62,7 +60,7 @@ func TestExecRefusesOtherOwners(t *testing.T) {
 		dir, config := linkedCommand(t)
 		must(t, os.Lchown(dir+sub, 4321, -1))
 		_, err := NewExec(config)
-		wantError(t, err, "@belongs-to-user-4321")
+		wantError(t, err, "belongs to user 4321")
 
 		// If user 4321 also owns the data directory, a process running as root accepts the
 		// configuration but still refuses to run the command.
@@ -71,7 +69,7 @@ func TestExecRefusesOtherOwners(t *testing.T) {
 		e, err := NewExec(config)
 		must(t, err)
 		_, err = e.Wrap(t.Context(), nil, nil)
-		wantError(t, err, "@was-not-run")
+		wantError(t, err, "was not run")
 	}
 }
 
@@ -86,7 +84,7 @@ func shell(t *testing.T, script ...string) *Exec {
 func TestExecReportsLeftoverProcess(t *testing.T) {
 	t.Parallel()
 	_, err := shell(t, "sleep 30 & echo x").Wrap(t.Context(), nil, nil)
-	wantError(t, err, "@left-process-behind-holds-output")
+	wantError(t, err, "left a process behind that keeps its output")
 }
 
 func TestExecKillsTheChildrenOfAFailedCommand(t *testing.T) {
@@ -116,7 +114,7 @@ func TestCanceledRequestIsNotReportedAsTimeout(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	_, err := shell(t, "sleep 30").Wrap(ctx, nil, nil)
-	wantError(t, err, "@because-the-request-ended")
+	wantError(t, err, "because the request was canceled")
 	_, err = vault(t, false, false).Wrap(ctx, nil, nil)
-	wantError(t, err, "@because-the-request-ended")
+	wantError(t, err, "because the request was canceled")
 }

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // served returns a Transit that talks to a test server with the given handler.
@@ -33,15 +31,15 @@ func TestRenewalWarnings(t *testing.T) {
 		"period was lowered":     {plain + `,"role":"r"`, []int{600, 60, 60}, "", 30 * time.Second},
 		"short period":           {`"ttl":2,"period":2,"renewable":true,"orphan":true`, []int{2}, "", time.Second},
 		"no expiry":              {`"ttl":0,"expire_time":null,"orphan":true`, []int{-500}, "", time.Hour},
-		"last second":            {`"ttl":0,"expire_time":"2026-01-01T00:00:00Z"`, []int{-500}, "@not-renewable", time.Second},
-		"not renewable":          {`"ttl":100`, []int{-500}, "@not-renewable", 50 * time.Second},
-		"not periodic":           {plain, []int{600}, "@not-periodic", 300 * time.Second},
+		"last second":            {`"ttl":0,"expire_time":"2026-01-01T00:00:00Z"`, []int{-500}, "not renewable", time.Second},
+		"not renewable":          {`"ttl":100`, []int{-500}, "not renewable", 50 * time.Second},
+		"not periodic":           {plain, []int{600}, "not periodic", 300 * time.Second},
 		"explicit maximum":       {plain + `,"period":600,"explicit_max_ttl":9000`, []int{600}, "explicit_max_ttl", 300 * time.Second},
-		"limited number of uses": {plain + `,"period":600,"num_uses":19`, []int{600}, "@limit-of-uses", 300 * time.Second},
-		"child":                  {`"ttl":100,"period":600,"renewable":true`, []int{600}, "@not-an-orphan", 300 * time.Second},
-		"capped at once":         {plain + `,"role":"r"`, []int{100}, "@less-time-than-before", 50 * time.Second},
-		"capped later":           {plain + `,"role":"r"`, []int{600, 400, 399}, "@less-time-than-before", 200 * time.Second},
-		"past its maximum":       {plain, []int{-400}, "@reached-its-maximum", time.Second},
+		"limited number of uses": {plain + `,"period":600,"num_uses":19`, []int{600}, "limited number of uses", 300 * time.Second},
+		"child":                  {`"ttl":100,"period":600,"renewable":true`, []int{600}, "not an orphan", 300 * time.Second},
+		"capped at once":         {plain + `,"role":"r"`, []int{100}, "less time than before", 50 * time.Second},
+		"capped later":           {plain + `,"role":"r"`, []int{600, 400, 399}, "less time than before", 200 * time.Second},
+		"past its maximum":       {plain, []int{-400}, "reached its maximum", time.Second},
 		"not allowed":            {plain, []int{-403}, "renew-self", time.Second},
 		"outage":                 {plain, []int{-503, -503}, "responded with 503", 2 * time.Second},
 		"outage is over":         {plain + `,"period":600`, []int{-503, 600}, "", 300 * time.Second},
@@ -60,7 +58,7 @@ func TestRenewalWarnings(t *testing.T) {
 			})
 			r.attempt(t.Context())
 		}
-		if got := r.status.Warning + r.status.Detail; !wording.Says(t, got, c.warns) || (got == "") != (c.warns == "") || r.wait() > c.wait {
+		if got := r.status.Warning + r.status.Detail; !strings.Contains(got, c.warns) || (got == "") != (c.warns == "") || r.wait() > c.wait {
 			t.Errorf("%s: warning %q, next attempt in %s", name, got, r.wait())
 		}
 		if _, expires := r.status.TTL(); expires == (name == "no expiry") {

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"unicode"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestSanitizeStderr(t *testing.T) {
@@ -36,7 +34,7 @@ func TestSanitizeStderr(t *testing.T) {
 		"a third of it":      string(secret[20:40]),
 		"raw":                string(secret) + "\x00",
 	} {
-		if got := sanitizeStderr([]byte(text), []byte("other"), secret); !wording.Says(t, got, "@are-not-shown") {
+		if got := sanitizeStderr([]byte(text), []byte("other"), secret); !strings.Contains(got, "are not shown") {
 			t.Errorf("%s: %q", verb, got)
 		}
 		// Parts of the secret are masked even if sanitizeStderr is not given the secret.

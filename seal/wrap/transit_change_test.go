@@ -16,10 +16,9 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func must(t *testing.T, err error) {
@@ -131,11 +130,11 @@ func TestTransitRereadsTLSFiles(t *testing.T) {
 	tr := transit(t, c)
 	want := func(text string) {
 		t.Helper()
-		if name, err := tr.Cluster(t.Context()); !wording.Says(t, fmt.Sprint(name, err), text) {
+		if name, err := tr.Cluster(t.Context()); !strings.Contains(fmt.Sprint(name, err), text) {
 			t.Errorf("want %q: %q, %v", text, name, err)
 		}
 	}
-	want("@not-trusted-here")
+	want("not trusted")
 	write(c.CACert, "CERTIFICATE", server.Certificate().Raw)
 	want("first")
 	issue("second")

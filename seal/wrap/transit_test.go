@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // engine is a fake transit engine that "encrypts" with base64. It uses Vault's JSON formats, which
@@ -122,7 +121,7 @@ func TestTransit(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Blob = append([]byte("new|"), w.Blob...)
-	if _, err := tr.Unwrap(t.Context(), w, binding); err == nil || !wording.Says(t, err.Error(), "@newer-release") || len(e.seen) != 2 {
+	if _, err := tr.Unwrap(t.Context(), w, binding); err == nil || !strings.Contains(err.Error(), "newer release") || len(e.seen) != 2 {
 		t.Errorf("an unknown form: %v", err)
 	}
 }
@@ -132,9 +131,9 @@ func TestTransitFailures(t *testing.T) {
 	t.Parallel()
 	nobody := "http://" + daemon.AddressForTest(t)
 	for status, says := range map[int]string{
-		400: "@answers-400-key-does-not-exist", 401: "responded with 401", 403: "@answers-403-token-expired",
-		404: "@no-such-engine-or-key", 307: "@redirects", 429: "responded with 429", 500: "responded with 500", 503: "@it-is-sealed",
-		200: "@without-a-ciphertext", 201: "responded with 201",
+		400: "responded with 400: the key does not exist or does not encrypt: transit/encrypt/k", 401: "responded with 401", 403: "responded with 403: the token has expired",
+		404: "no such engine or key", 307: "redirects", 429: "responded with 429", 500: "responded with 500", 503: "it is sealed",
+		200: "no ciphertext", 201: "responded with 201",
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
@@ -145,7 +144,7 @@ func TestTransitFailures(t *testing.T) {
 		tr := transit(t, TransitConfig{Address: server.URL, KeyName: "k", Token: "the-token"})
 		_, err := tr.Wrap(t.Context(), []byte("the-secret"), nil)
 		var f *Failure
-		if !errors.As(err, &f) || !wording.Says(t, err.Error(), says) || !strings.HasPrefix(err.Error(), server.URL) || f.Detail() != "" {
+		if !errors.As(err, &f) || !strings.Contains(err.Error(), says) || !strings.HasPrefix(err.Error(), server.URL) || f.Detail() != "" {
 			t.Errorf("%d: %v", status, err)
 		}
 		for _, hidden := range []string{"the-token", "the-secret", base64.StdEncoding.EncodeToString([]byte("the-secret"))} {
@@ -156,7 +155,7 @@ func TestTransitFailures(t *testing.T) {
 		server.Close()
 	}
 	down := transit(t, TransitConfig{Address: nobody, KeyName: "k", Token: "t"})
-	if _, err := down.Wrap(t.Context(), []byte("the-secret"), nil); err == nil || !wording.Says(t, err.Error(), "@cannot-be-reached") {
+	if _, err := down.Wrap(t.Context(), []byte("the-secret"), nil); err == nil || !strings.Contains(err.Error(), "cannot be reached") {
 		t.Errorf("down: %v", err)
 	}
 	hang := make(chan struct{})
@@ -180,7 +179,7 @@ func TestTransitFailures(t *testing.T) {
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()
 	defer secure.Close()
-	if _, err := transit(t, TransitConfig{Address: secure.URL, KeyName: "k", Token: "t"}).Wrap(t.Context(), nil, nil); err == nil || !wording.Says(t, err.Error(), "@not-trusted-here") {
+	if _, err := transit(t, TransitConfig{Address: secure.URL, KeyName: "k", Token: "t"}).Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), "not trusted") {
 		t.Errorf("a strange certificate: %v", err)
 	}
 }
@@ -199,10 +198,10 @@ func TestTransitTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := TransitConfig{Address: server.URL, MountPath: "keys/of/mine", KeyName: "unseal", Token: "t", CACert: ca}
-	for name, says := range map[string]string{"": "", "example.com": "", "elsewhere.example": "@not-trusted-here"} { // httptest's certificate covers example.com
+	for name, says := range map[string]string{"": "", "example.com": "", "elsewhere.example": "not trusted"} { // httptest's certificate covers example.com
 		config.ServerName = name
 		_, err := transit(t, config).Wrap(t.Context(), []byte("x"), nil)
-		if (err == nil) != (says == "") || err != nil && !wording.Says(t, err.Error(), says) {
+		if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
@@ -228,9 +227,9 @@ func TestTokenFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for text, says := range map[string]string{"": "@holds-no-token", "two words": "@holds-no-token", "a\nb": "@holds-no-token", strings.Repeat("x", 5000): "@too-large"} {
+	for text, says := range map[string]string{"": "must contain a token", "two words": "must contain a token", "a\nb": "must contain a token", strings.Repeat("x", 5000): "too large"} {
 		write(text, 0o600)
-		if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !wording.Says(t, err.Error(), says) || text != "" && strings.Contains(err.Error(), text) {
+		if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), says) || text != "" && strings.Contains(err.Error(), text) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
@@ -242,7 +241,7 @@ func TestTokenFile(t *testing.T) {
 	if _, err := tr.Wrap(t.Context(), []byte("x"), nil); err != nil {
 		t.Error(err)
 	}
-	if _, err := (token{file: t.TempDir()}).read(); err == nil || !wording.Says(t, err.Error(), "@not-a-regular-file") {
+	if _, err := (token{file: t.TempDir()}).read(); err == nil || !strings.Contains(err.Error(), "not a regular file") {
 		t.Error(err)
 	}
 }
@@ -252,8 +251,8 @@ func TestWhatIsMistakenForATokenIsNamed(t *testing.T) {
 	_, config := newEngine(t)
 	file := filepath.Join(t.TempDir(), "token")
 	for text, says := range map[string]string{
-		"sgw.hidden": "@contains-wrapping-token", "sgs.hidden": "@contains-secret-id",
-		"env://hidden": "@contains-reference", "file:///hidden": "@contains-reference",
+		"sgw.hidden": "contains a wrapping token", "sgs.hidden": "contains a secret ID",
+		"env://hidden": "contains a reference with", "file:///hidden": "contains a reference with",
 	} {
 		if err := os.WriteFile(file, []byte("```\n"+text+" \n```\n"), 0o600); err != nil {
 			t.Fatal(err)
@@ -261,7 +260,7 @@ func TestWhatIsMistakenForATokenIsNamed(t *testing.T) {
 		for _, from := range [][2]string{{text, ""}, {"", file}} {
 			config.Token, config.TokenFile = from[0], from[1]
 			_, err := transit(t, config).Wrap(t.Context(), []byte("x"), nil)
-			if err == nil || !wording.Says(t, err.Error(), says) || strings.Contains(err.Error(), "hidden") {
+			if err == nil || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "hidden") {
 				t.Errorf("%q: %v", from, err)
 			}
 		}

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func echoes(t *testing.T, f *os.File) bool {
@@ -124,7 +123,7 @@ func TestDestructionIsConfirmedByTheName(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := c.Confirm(context.Background(), "this destroys the key web", "web")
-		if (err == nil) != want || !wording.Says(t, stderr.String(), "@type-web-to-continue") {
+		if (err == nil) != want || !strings.Contains(stderr.String(), "type web to continue: ") {
 			t.Errorf("typed %q: %v, asked %q", typed, err, stderr.String())
 		}
 	}

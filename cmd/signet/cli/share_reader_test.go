@@ -6,8 +6,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestShareReaderAcceptsSavedText(t *testing.T) {
@@ -81,7 +79,7 @@ func TestUnreadSharesAreReported(t *testing.T) {
 	var notes strings.Builder
 	c := piped(t, "share 1: a\nBob: "+strings.Repeat("01", 48))
 	c.Stderr = &notes
-	if _, err := c.PipedSecrets("share"); err != nil || !wording.Says(t, notes.String(), "@line-2-of-stdin-skipped") {
+	if _, err := c.PipedSecrets("share"); err != nil || !strings.Contains(notes.String(), "line 2 of stdin was skipped") {
 		t.Errorf("mixed labels: %q, %v", notes.String(), err)
 	}
 }

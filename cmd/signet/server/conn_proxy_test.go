@@ -14,7 +14,6 @@ import (
 
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const (
@@ -67,12 +66,12 @@ func TestProxyHeaders(t *testing.T) {
 		{proxyIP, signatureV2 + "\x20\x00\x00\x00", false, proxyIP, true},
 		{proxyIP, "PROXY UNKNOWN\r\n", false, proxyIP, true},
 		{proxyIP, "", false, proxyIP, true},
-		{proxyIP, headerV1("nobody"), false, "@malformed", false},
-		{proxyIP, "PROXY ", false, "@malformed", false},
+		{proxyIP, headerV1("nobody"), false, "malformed", false},
+		{proxyIP, "PROXY ", false, "malformed", false},
 		{otherIP, headerV1("192.0.2.1"), false, otherIP, true},
 		{otherIP, "", false, otherIP, false},
-		{otherIP, "", true, "@not-in-proxy-protocol-authorized-addrs", false},
-		{otherIP, headerV1(proxyIP), true, "@not-in-proxy-protocol-authorized-addrs", false},
+		{otherIP, "", true, "not in proxy_protocol_authorized_addrs", false},
+		{otherIP, headerV1(proxyIP), true, "not in proxy_protocol_authorized_addrs", false},
 	} {
 		_, send := behind(t, 16, 8, config.ProxyPeers{Protocol: only(proxyIP), DenyOthers: c.deny})
 		conn := send(c.from, c.header+request)
@@ -81,7 +80,7 @@ func TestProxyHeaders(t *testing.T) {
 		var logged strings.Builder
 		trackConnections(&http.Server{ErrorLog: log.New(&logged, "", 0)}).ConnState(conn, http.StateClosed)
 		served := got == c.want && string(rest) == request && logged.Len() == 0
-		refused := net.ParseIP(c.want) == nil && len(rest) == 0 && wording.Says(t, logged.String(), c.want)
+		refused := net.ParseIP(c.want) == nil && len(rest) == 0 && strings.Contains(logged.String(), c.want)
 		if err != nil || conn.Proxied != c.proxied || !served && !refused {
 			t.Errorf("%#v: from %s, proxied %t, %d bytes, %v, logged %q", c, got, conn.Proxied, len(rest), err, &logged)
 		}

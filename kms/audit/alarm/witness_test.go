@@ -4,13 +4,13 @@ import (
 	"crypto/ed25519"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
 	"filippo.io/torchwood"
 
 	"github.com/signet-kms/signet/audit/witness"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestASilentWitness(t *testing.T) {
@@ -30,7 +30,7 @@ func TestASilentWitness(t *testing.T) {
 	n.after(time.Second)
 	n.Alarms.SetMaxStall(0)
 	n.after(time.Second, "raised audit_witness_silent w")
-	if !wording.Says(t, n.fields["reason"], "@does-not-know-this-log") || n.fields["waiting_since"] == "" {
+	if !strings.Contains(n.fields["reason"], "does not know this log") || n.fields["waiting_since"] == "" {
 		t.Errorf("the fields are %v", n.fields)
 	}
 	n.Alarms.SetMaxStall(time.Hour)

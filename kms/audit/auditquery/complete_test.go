@@ -15,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // engine enables a transit engine with a key "web".
@@ -65,7 +64,7 @@ func wantCount(n *kmstest.Node, query string, items int64, caveat string) {
 	n.T.Helper()
 	out, err := n.AuditQuery.Count(n.T.Context(), n.RootCall("sys/audit/count"), query)
 	n.Succeeds(err)
-	if out.Total.Items != items || out.Incomplete != (caveat != "") || !wording.Says(n.T, strings.Join(out.Caveats, "\n"), caveat) {
+	if out.Total.Items != items || out.Incomplete != (caveat != "") || !strings.Contains(strings.Join(out.Caveats, "\n"), caveat) {
 		n.T.Errorf("%s: %d items, incomplete %v, %q; want %d and %q", query, out.Total.Items, out.Incomplete, out.Caveats, items, caveat)
 	}
 }
@@ -88,8 +87,8 @@ func TestKIDFollowsItsKeyThroughMoves(t *testing.T) {
 	wantCount(n, signed, 4, "")
 
 	move(n, "us", "asia")
-	wantCount(n, signed, 3, "@record-no-kid")
-	wantCount(n, signed+later, 0, "@record-no-kid")
+	wantCount(n, signed, 3, "record no kid")
+	wantCount(n, signed+later, 0, "record no kid")
 	wantCount(n, signed+fromNow(), 0, "")
 	wantCount(n, "operation=transit/sign&kid="+kidAt(n, "other"), 11, "")
 }
@@ -103,7 +102,7 @@ func TestKIDOfAKeyWithAUniqueNameNeedsNoPath(t *testing.T) {
 	signed := "operation=transit/sign&kid=" + kidAt(n, "eu")
 	wantCount(n, signed, 1, "")
 	disable(n, "eu", new(time.Duration))
-	wantCount(n, signed, 0, "@record-no-kid")
+	wantCount(n, signed, 0, "record no kid")
 }
 
 func TestReenabledEngineIsNotItsPredecessor(t *testing.T) {
@@ -131,13 +130,13 @@ func TestQuestionByPathSaysThatTheMountMoved(t *testing.T) {
 	signBatch(n, "team", 3)
 	following := find(n, "mount=team&limit=1").Tail
 	move(n, "team", "eu")
-	if page := find(n, "mount=team&follow=true&after="+following); !page.Incomplete || !wording.Says(t, fmt.Sprint(page.Caveats), "@moved-to-eu") {
+	if page := find(n, "mount=team&follow=true&after="+following); !page.Incomplete || !strings.Contains(fmt.Sprint(page.Caveats), "moved to eu/") {
 		t.Errorf("following: %+v", page.AuditCoverage)
 	}
 	move(n, "eu", "us")
 	accessor := n.Core.Replica.View().Mount("us/").Accessor
 	disable(n, "us", nil)
-	wantCount(n, "operation=transit/sign&mount=us", 0, "@other-paths")
+	wantCount(n, "operation=transit/sign&mount=us", 0, "other paths")
 	n.Succeeds(n.Mounts.Undelete(t.Context(), n.RootCall("sys/deleted-mounts"), accessor, wire.UndeleteMountRequest{}))
 	later := fromNow()
 	signBatch(n, "us", 1)
@@ -145,7 +144,7 @@ func TestQuestionByPathSaysThatTheMountMoved(t *testing.T) {
 	_, err := n.Transit.CreateKey(t.Context(), n.RootCall("us/keys/young"), transit.KeyRef{Mount: "us", Name: "young"}, wire.KeyCreateRequest{})
 	n.Succeeds(err)
 	for _, filter := range []string{"mount=us", "key=us/web"} {
-		wantCount(n, "operation=transit/sign&"+filter, 2, "@other-paths")
+		wantCount(n, "operation=transit/sign&"+filter, 2, "other paths")
 		wantCount(n, "operation=transit/sign&"+filter+later, 2, "")
 	}
 	wantCount(n, "operation=transit/sign&key=us/young", 0, "")

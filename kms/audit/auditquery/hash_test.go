@@ -9,7 +9,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func hash(n *kmstest.Node, key, operation, claim, value string) (wire.AuditHashes, error) {
@@ -75,10 +74,10 @@ func TestClaimsWithoutHashesWarn(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	n.Profile("acme", "open", `{"audit_claims":["sub"]}`)
-	for claim, want := range map[string]string{"sub": `"open"`, "jti": "@search-by", "client_id": "@search-by", "aud": ""} {
+	for claim, want := range map[string]string{"sub": `"open"`, "jti": "search by", "client_id": "search by", "aud": ""} {
 		c := n.RootCall("sys/audit-hash")
 		_, err := n.AuditQuery.Hash(t.Context(), c, wire.AuditHashRequest{Key: "acme", Claim: claim, Input: wire.BytesOf([]byte("x"))})
-		if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || !wording.Says(t, got, want) || want == "" && got != "" {
+		if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, %v", claim, got, err)
 		}
 	}
@@ -90,13 +89,13 @@ func TestHashRefusals(t *testing.T) {
 	_, err := n.AuditQuery.Hash(t.Context(), n.RootCall("sys/audit-hash"), wire.AuditHashRequest{Key: "web"})
 	wantError(t, err, errs.BadRequest, "input")
 	_, err = hash(n, "", "", "", "x")
-	wantError(t, err, errs.BadRequest, "@key-must")
+	wantError(t, err, errs.BadRequest, "key must")
 	_, err = hash(n, "web", "sign", "", "x")
 	wantError(t, err, errs.BadRequest, "transit/sign")
 	_, err = hash(n, "web", "", "sub", "x")
 	wantError(t, err, errs.IssuerNotFound, "")
 	_, err = hash(n, "web", "", "sub", strings.Repeat("x", 64<<10+1))
-	wantError(t, err, errs.BadRequest, "@at-most")
+	wantError(t, err, errs.BadRequest, "at most")
 	for range 200 {
 		if _, err = hash(n, "web", "", "", "x"); err != nil {
 			break

@@ -20,12 +20,12 @@ func TestUnknownKIDIsInDoubtOnlyBesideARecordThatMayHaveIt(t *testing.T) {
 	signBatch(n, "team", 3)
 	disable(n, "team", new(time.Duration))
 	wantCount(n, signed+later, 3, "")
-	wantCount(n, signed, 3, "@record-no-kid")
+	wantCount(n, signed, 3, "record no kid")
 	n.Succeeds(n.Core.Audit.Append(&audit.Record{Type: audit.TypeRequest, Operation: "jwt/revoke", Issuer: "gone", KeyVersion: 1, Outcome: audit.OutcomeOK}))
-	wantCount(n, "kid=unknown"+later, 0, "@record-no-kid")
+	wantCount(n, "kid=unknown"+later, 0, "record no kid")
 
 	engine(n, "other", "ed25519")
-	wantCount(n, signed, 3, "@record-no-kid")
+	wantCount(n, signed, 3, "record no kid")
 }
 
 func TestKIDOfADisabledEngineIsNotItsSuccessors(t *testing.T) {
@@ -39,7 +39,7 @@ func TestKIDOfADisabledEngineIsNotItsSuccessors(t *testing.T) {
 	signBatch(n, "team", 2)
 	wantCount(n, signed, 3, "")
 	recordBatchWithoutKID(n, "team")
-	wantCount(n, signed, 3, "@record-no-kid")
+	wantCount(n, signed, 3, "record no kid")
 }
 
 func TestExcludedKIDRemovesWhatItSelects(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestEmptyListIsNoRefusal(t *testing.T) {
@@ -23,7 +22,7 @@ func TestEmptyListIsNoRefusal(t *testing.T) {
 		t.Errorf("recorded as refused: %s", n.AuditLog())
 	}
 	_, err = n.AppRole.ListSecretIDs(n.Call(n.Root, "LIST", "auth/approle/role/none/secret-id"), "none")
-	wantError(t, err, errs.NotFound, "@does-not-exist")
+	wantError(t, err, errs.NotFound, "does not exist")
 	n.Succeeds(n.Core.Audit.Append(&audit.Record{ // as release 0.5.0 wrote it
 		Type: audit.TypeRequest, Operation: "transit/keys/list", Method: "LIST", Path: "transit/keys", Outcome: audit.OutcomeRefused, Code: "not_found",
 	}))
@@ -59,18 +58,18 @@ func TestFiltersTakeTheNamesThatPeopleKnow(t *testing.T) {
 		{"who=" + url.QueryEscape("Release job_é"), 1, ""},
 		{"who=root&outcome=refused", 0, ""},
 		{"outcome=refused&exclude=who:+ci&exclude=Remote:192.0.2.9&by=REMOTE,display-name", 2, ""},
-		{"who=shop", 1, "@logins-of-a-role"},
-		{"who=role+shop", 1, "@logins-of-a-role"},
+		{"who=shop", 1, "logins of a role"},
+		{"who=role+shop", 1, "logins of a role"},
 		{"kind=login&exclude=who:shop", 0, ""},
 		{"outcome=Refused&code=Permission+denied&mount=auth/token/", 3, ""},
 		{"mount=auth&outcome=refused", 3, ""},
 		{"operation=/v1/transit/sign", 1, ""},
 		{"kind=use&key=/v1/transit/keys/web", 1, ""},
 		{"text=/v1/transit/sign/web", 1, ""},
-		{"operation=transit/sign/web", 0, "@key-web-and-operation-transit-sign"},
+		{"operation=transit/sign/web", 0, "key=web and operation=transit/sign*"},
 		{"operation=team/eu/*", 0, "mount=team/eu"},
 		{"mount=approle", 0, "mount=auth/approle"},
-		{"key=jwt/web", 0, "@leave-out-the-mount"},
+		{"key=jwt/web", 0, "leave out the mount"},
 		{"key=WEB", 0, "key=web"},
 		{"key=billing", 0, "who=billing"},
 		{"application=shop", 0, "who=shop"},
@@ -81,13 +80,13 @@ func TestFiltersTakeTheNamesThatPeopleKnow(t *testing.T) {
 		{"code=403", 0, "HTTP"},
 		{"code=expired", 0, "text=expired"},
 		{"type=intent&outcome=ok", 0, "type=outcome"},
-		{"outcome=ok&code=bad_request", 0, "@no-code"},
-		{"outcome=refused&exclude=key:wbe", 3, "@no-key-or-issuer"},
+		{"outcome=ok&code=bad_request", 0, "no error code"},
+		{"outcome=refused&exclude=key:wbe", 3, "no key or issuer"},
 	} {
 		call := n.RootCall("sys/audit/count")
 		out, err := n.AuditQuery.Count(t.Context(), call, c.query)
 		warnings := strings.Join(call.Warned(errs.Normal), "\n")
-		if err != nil || out.Total.Requests != c.requests || !wording.Says(t, warnings, c.warning) || c.warning == "" && warnings != "" {
+		if err != nil || out.Total.Requests != c.requests || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" {
 			t.Errorf("%s: %d requests, %q, %v", c.query, out.Total.Requests, warnings, err)
 		}
 	}

@@ -31,13 +31,13 @@ func TestSessionSharesThePlacesOfItsToken(t *testing.T) {
 	n.Succeeds(err)
 	leave := takePlaces(n, session.Reveal(), false)
 	_, err = n.AuditQuery.Search(t.Context(), searchCall(n, n.Root), "")
-	wantError(t, err, errs.RateLimited, "@already-searching")
+	wantError(t, err, errs.RateLimited, "already running")
 	find(n, "follow=true")
 	leave()
 	find(n, "")
 	takePlaces(n, n.Root, true)
 	_, err = n.AuditQuery.Enter(searchCall(n, session.Reveal()), true)
-	wantError(t, err, errs.RateLimited, "@already-follows")
+	wantError(t, err, errs.RateLimited, "already follows")
 }
 
 func TestRelatedTokensTakeHalfOfThePlaces(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func find(n *kmstest.Node, query string) wire.AuditRecords {
@@ -34,7 +33,7 @@ func sign(n *kmstest.Node, key transit.KeyRef) {
 
 func wantError(t *testing.T, err, kind error, text string) {
 	t.Helper()
-	if !errors.Is(err, kind) || !wording.Says(t, err.Error(), text) {
+	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
 		t.Errorf("got %v, want %v with %q", err, kind, text)
 	}
 }
@@ -45,26 +44,26 @@ func TestMalformedQueriesAreRefused(t *testing.T) {
 	first := find(n, "limit=1")
 	next, self := first.Next, first.Nodes[0].Node
 	for query, text := range map[string]string{
-		"kye=web": "@unknown-parameter", "by=key": "@unknown-parameter", n.Root + "=1": "redacted", "key=a&key=b": "@more-than-once", "key=": "empty",
-		"key=%zz": "malformed", "key=a;who=b": "malformed", "who=%ff": "UTF-8", "who=" + strings.Repeat("x", 513): "512", "who=" + n.Root: "@looks-like-a-token",
-		"limit=0": "1 to 1000", "limit=1001": "1 to 1000", "key_version=x": "number", "outcome=denied": "@one-of", "type=x": "@one-of", "order=x": "@one-of",
-		"follow=maybe": "@true-or-false", "from=1h": "RFC 3339", "to=0001-01-01T00:00:00Z": "RFC 3339", "from=2026-02-01T00:00:00Z&to=2026-01-01T00:00:00Z": "@ends-before",
-		"address=host": "@ip-address", "hash=secret": "@hex-digits", "operation=sign": "@whole-name", "operation=*/sign": "@whole-name", "key=web*": "@wildcard",
-		"code=a,b": "@one-value", "who=a|b": "@one-value", "operation=jwt/sign,jwt/verify": "@one-value",
-		"wait=1s": "@needs-follow", "follow=true&wait=31s": "duration", "follow=true&order=newest": "@excludes", "follow=true&to=2026-01-01T00:00:00Z": "@excludes",
-		"kind=write": "@one-of", "text=": "empty", "text=" + n.Root: "@looks-like-a-token", strings.Repeat("text=a&", 9): "@at-most-8", "skip_reads=maybe": "@true-or-false",
-		"exclude=web": "NAME:VALUE", "exclude=from:2026": "NAME:VALUE", "exclude=exclude:key:a": "NAME:VALUE", "exclude=key:": "@in-exclude-key-is-empty",
-		"exclude=outcome:denied": "@in-exclude-outcome-must", "exclude=address:host": "@ip-address", "exclude=who:" + n.Root: "@looks-like-a-token",
-		strings.Repeat("exclude=key:a&", 33): "@at-most-32", "exclude=node:nobody": "@no-node", "exclude=node:" + self: "@every-node",
-		"from_seq=1": "@exactly-one-node", "to_seq=0&node=" + self: "number", "from_seq=2&to_seq=1&node=" + self: "@ends-before",
-		"follow=true&from_seq=1&node=" + self: "@excludes", "exclude=key:web&after=" + next: "@another-question",
-		"node=nobody": "@no-node", "after=7": "@earlier-response", "after=eyJuIjp7ImEiOm51bGx9fQ": "@earlier-response",
-		"key=web&after=" + next: "@another-question", "order=oldest&after=" + next: "@another-question",
+		"kye=web": "unknown parameter", "by=key": "unknown parameter", n.Root + "=1": "redacted", "key=a&key=b": "more than once", "key=": "empty",
+		"key=%zz": "malformed", "key=a;who=b": "malformed", "who=%ff": "UTF-8", "who=" + strings.Repeat("x", 513): "512", "who=" + n.Root: "looks like a token",
+		"limit=0": "1 to 1000", "limit=1001": "1 to 1000", "key_version=x": "number", "outcome=denied": "one of", "type=x": "one of", "order=x": "one of",
+		"follow=maybe": "true or false", "from=1h": "RFC 3339", "to=0001-01-01T00:00:00Z": "RFC 3339", "from=2026-02-01T00:00:00Z&to=2026-01-01T00:00:00Z": "ends before",
+		"address=host": "IP address", "hash=secret": "hex digits", "operation=sign": "whole name", "operation=*/sign": "whole name", "key=web*": "wildcard",
+		"code=a,b": "one value", "who=a|b": "one value", "operation=jwt/sign,jwt/verify": "one value",
+		"wait=1s": "needs follow", "follow=true&wait=31s": "duration", "follow=true&order=newest": "can't be combined", "follow=true&to=2026-01-01T00:00:00Z": "can't be combined",
+		"kind=write": "one of", "text=": "empty", "text=" + n.Root: "looks like a token", strings.Repeat("text=a&", 9): "at most 8", "skip_reads=maybe": "true or false",
+		"exclude=web": "NAME:VALUE", "exclude=from:2026": "NAME:VALUE", "exclude=exclude:key:a": "NAME:VALUE", "exclude=key:": "in exclude, key is empty",
+		"exclude=outcome:denied": "in exclude, outcome must be", "exclude=address:host": "IP address", "exclude=who:" + n.Root: "looks like a token",
+		strings.Repeat("exclude=key:a&", 33): "at most 32", "exclude=node:nobody": "no node", "exclude=node:" + self: "every node",
+		"from_seq=1": "exactly one node", "to_seq=0&node=" + self: "number", "from_seq=2&to_seq=1&node=" + self: "ends before",
+		"follow=true&from_seq=1&node=" + self: "can't be combined", "exclude=key:web&after=" + next: "different search",
+		"node=nobody": "no node", "after=7": "earlier response", "after=eyJuIjp7ImEiOm51bGx9fQ": "earlier response",
+		"key=web&after=" + next: "different search", "order=oldest&after=" + next: "different search",
 	} {
 		_, err := n.AuditQuery.Search(t.Context(), n.RootCall("sys/audit/search"), query)
 		wantError(t, err, errs.BadRequest, text)
 	}
-	for query, text := range map[string]string{"limit=1": "@unknown-parameter", "by=colour": "@grouped-by", "by=a,b,c,d,e,f,g": "@at-most", "every=1500ms": "@whole-seconds"} {
+	for query, text := range map[string]string{"limit=1": "unknown parameter", "by=colour": "grouped by", "by=a,b,c,d,e,f,g": "at most", "every=1500ms": "whole seconds"} {
 		_, err := n.AuditQuery.Count(t.Context(), n.RootCall("sys/audit/count"), query)
 		wantError(t, err, errs.BadRequest, text)
 	}

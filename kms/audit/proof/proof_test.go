@@ -17,7 +17,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/auditstate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func receipt(n *kmstest.Node, seq uint64) (wire.AuditReceipt, error) {
@@ -37,7 +36,7 @@ func verify(n *kmstest.Node) (v wire.AuditVerification) {
 
 func wantRefusal(t *testing.T, err, want error, text string) {
 	t.Helper()
-	if !errors.Is(err, want) || !wording.Says(t, err.Error(), text) {
+	if !errors.Is(err, want) || !strings.Contains(err.Error(), text) {
 		t.Errorf("got %v, want %v with %q", err, want, text)
 	}
 }
@@ -72,16 +71,16 @@ func TestBadRequests(t *testing.T) {
 	n, ctx := kmstest.NewNode(t), t.Context()
 	tree := n.Checkpoint()
 	for req, text := range map[wire.AuditConsistencyRequest]string{
-		{Tree: "none", From: 1, To: 1}:        "@no-tree-has-the-id",
-		{Tree: tree.ID, To: 1}:                "@0-from-to",
-		{Tree: tree.ID, From: 2, To: 1}:       "@0-from-to",
-		{Tree: tree.ID, From: 1, To: 1 << 40}: "@0-from-to",
+		{Tree: "none", From: 1, To: 1}:        "tree has the ID",
+		{Tree: tree.ID, To: 1}:                "0 < from <= to",
+		{Tree: tree.ID, From: 2, To: 1}:       "0 < from <= to",
+		{Tree: tree.ID, From: 1, To: 1 << 40}: "0 < from <= to",
 	} {
 		_, err := n.Proof.Consistency(ctx, n.RootCall("sys/audit-log/consistency"), req)
 		wantRefusal(t, err, errs.BadRequest, text)
 	}
 	for req, text := range map[wire.AuditReceiptRequest]string{
-		{Seq: 1}: "@give-node-and-seq", {Node: tree.Node}: "@give-node-and-seq", {Node: "nobody", Seq: 1}: "@has-no-node",
+		{Seq: 1}: "'node' and 'seq' are required", {Node: tree.Node}: "'node' and 'seq' are required", {Node: "nobody", Seq: 1}: "has no node",
 	} {
 		_, err := n.Proof.Receipt(ctx, n.RootCall("sys/audit-log/receipt"), req)
 		wantRefusal(t, err, errs.BadRequest, text)
@@ -90,14 +89,14 @@ func TestBadRequests(t *testing.T) {
 		findings     int
 		reason, text string
 	}{
-		{0, "x", "@1-to-1000-findings"}, {1001, "x", "@1-to-1000-findings"}, {1, " ", "@give-a-reason"},
-		{1, strings.Repeat("x ", auditstate.MaxText), "@give-a-reason"}, {1, "x", "@no-finding-0"},
+		{0, "x", "1 to 1000 findings"}, {1001, "x", "1 to 1000 findings"}, {1, " ", "give a reason"},
+		{1, strings.Repeat("x ", auditstate.MaxText), "give a reason"}, {1, "x", "there is no finding 0"},
 	} {
 		req := wire.AuditAcknowledgeRequest{Findings: make([]uint64, c.findings), Reason: c.reason}
 		wantRefusal(t, n.Proof.Acknowledge(ctx, n.RootCall("sys/audit-log/acknowledge"), req), errs.BadRequest, c.text)
 	}
 	_, err := n.Proof.Verify(ctx, n.RootCall("sys/audit-log/verify"), wire.AuditVerifyRequest{ID: strings.Repeat("x", 65)})
-	wantRefusal(t, err, errs.BadRequest, "@longer-than-64-bytes")
+	wantRefusal(t, err, errs.BadRequest, "longer than 64 bytes")
 }
 
 func TestReceipts(t *testing.T) {
@@ -117,16 +116,16 @@ func TestReceipts(t *testing.T) {
 		t.Errorf("%+v, %v", opened, err)
 	}
 	_, err = receipt(n, 1<<40)
-	wantRefusal(t, err, errs.NotFound, "@is-not-written-yet")
+	wantRefusal(t, err, errs.NotFound, "is not written yet")
 	n.ChangeRecord(seq)
 	_, err = receipt(n, seq)
-	wantRefusal(t, err, errs.AuditContradicted, "@changed-since-hashed")
+	wantRefusal(t, err, errs.AuditContradicted, "was changed since it was hashed")
 	if len(n.Checkpoint().Findings) != 1 {
 		t.Error("the refusal left no finding")
 	}
 	n.Succeeds(os.Remove(tile))
 	n.Eventually("the tile cannot be rebuilt", func() bool { _, err = receipt(n, seq); return !errors.Is(err, errs.Busy) })
-	wantRefusal(t, err, errs.AuditContradicted, "@cannot-be-proved")
+	wantRefusal(t, err, errs.AuditContradicted, "cannot be proved")
 }
 
 func TestReceiptsOfLostRecords(t *testing.T) {
@@ -143,7 +142,7 @@ func TestReceiptsOfLostRecords(t *testing.T) {
 	n.Unseal()
 	n.Checkpoint()
 	_, err := receipt(n, hashed)
-	wantRefusal(t, err, errs.AuditContradicted, "@is-in-no-file")
+	wantRefusal(t, err, errs.AuditContradicted, "missing from the audit files")
 	if p := verify(n).Logs[0].Problems; len(p) != 1 || p[0].Kind != wire.AuditMissing || !p[0].Has(hashed) || !p[0].Has(unhashed) {
 		t.Errorf("problems %v", p)
 	}
@@ -152,7 +151,7 @@ func TestReceiptsOfLostRecords(t *testing.T) {
 	_, err = receipt(n, hashed)
 	n.Succeeds(err)
 	_, err = receipt(n, unhashed)
-	wantRefusal(t, err, errs.NotFound, "@lost-before-hashed")
+	wantRefusal(t, err, errs.NotFound, "was lost before it was hashed")
 	if v := verify(n).Logs[0]; len(v.Problems) > 0 || len(v.Unhashed) != 1 || !v.Unhashed[0].Has(unhashed) {
 		t.Errorf("with the copy: problems %v, unhashed %v", v.Problems, v.Unhashed)
 	}
@@ -201,7 +200,7 @@ func TestProofsAfterPruning(t *testing.T) {
 		t.Errorf("a pruned tile: %v, %+v", err, prove(601))
 	}
 	_, err = receipt(n, 300)
-	wantRefusal(t, err, errs.NotFound, "@is-gone-pruned")
+	wantRefusal(t, err, errs.NotFound, "no longer available: pruned")
 	if v := verify(n).Logs[0]; len(v.Problems)+len(v.Findings) > 0 || v.Compared.From != tree.Pruned+1 {
 		t.Errorf("%+v", v)
 	}
@@ -258,7 +257,7 @@ func TestAnOlderDirectoryIsOneFindingAndHidesNoOther(t *testing.T) {
 	_, err = trust.OpenReceipt([]byte(r.Receipt))
 	n.Succeeds(err)
 	_, err = receipt(n, unproved)
-	wantRefusal(t, err, errs.NotFound, "@is-in-no-hash-tree")
+	wantRefusal(t, err, errs.NotFound, "after one hash tree ended")
 
 	n.ChangeRecord(proved)
 	if f := verify(n).Logs[0].Findings; len(f) != 2 || f[1].Kind != wire.AuditChanged || !f[1].Has(proved) {

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"math/big"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // version1 returns an outdated CRL without a version or a signature, as DER in base64. Its issuer is a UTF8String.
@@ -96,15 +96,15 @@ func TestCRLIsRefusedOrWarnedOf(t *testing.T) {
 	entry := pkix.RevokedCertificate{SerialNumber: new(big.Int).Lsh(big.NewInt(1), 150), RevocationTime: time.Unix(0, 0).UTC()}
 	large, c := version1(t, "Root", slices.Repeat([]pkix.RevokedCertificate{entry}, 12000)...), f.RootCall("auth/mtls/crls/large")
 	f.Succeeds(f.CertAuth.WriteCRL(t.Context(), c, "large", wire.CRLRequest{CRL: wire.StringOf(large)}))
-	if len(c.Warned(errs.Normal)) != 1 || !wording.Says(t, c.Warned(errs.Normal)[0], "@a-newer-one-was-due") {
+	if len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], "out of date: its next update was due") {
 		t.Errorf("warnings: %q", c.Warned(errs.Normal))
 	}
 	entry.Extensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 29}}}
 	for text, want := range map[string]string{
-		"": "failed to parse CRL", "ca.crl": "failed to parse CRL", f.ca.PEM(): "@want-text-of-crl", f.ca.CRL(t) + f.ca.CRL(t): "@several-pem-blocks", // Vault's text, which must not change
-		version1(t, "Root", entry): "@indirect-crl", large: "@the-limit-is-448",
+		"": "failed to parse CRL", "ca.crl": "failed to parse CRL", f.ca.PEM(): "expected the text of a CRL", f.ca.CRL(t) + f.ca.CRL(t): "several PEM blocks", // Vault's text, which must not change
+		version1(t, "Root", entry): "indirect CRL", large: "the limit is 448",
 	} {
-		if err := f.writeCRL("root", text); !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), want) {
+		if err := f.writeCRL("root", text); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

@@ -3,6 +3,7 @@ package certauth_test
 import (
 	"crypto/x509"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
@@ -14,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/mount"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 type object = map[string]any
@@ -84,7 +84,7 @@ func (f fixture) wantRenewal(text, token string, chain []*x509.Certificate) {
 	c := f.Call(token, "POST", "auth/token/renew-self")
 	c.Certificates = chain
 	_, err := f.Auth.RenewToken(f.T.Context(), c, auth.TokenRef{Self: true}, 0)
-	if (err == nil) != (text == "") || err != nil && (!errors.Is(err, errs.TokenNotRenewable) || !wording.Says(f.T, err.Error(), text)) {
+	if (err == nil) != (text == "") || err != nil && (!errors.Is(err, errs.TokenNotRenewable) || !strings.Contains(err.Error(), text)) {
 		f.T.Errorf("renewal: %v; want %q", err, text)
 	}
 }

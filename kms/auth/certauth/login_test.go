@@ -194,8 +194,8 @@ func TestRenewalNeedsTheLoginCertificate(t *testing.T) {
 	token, _ := f.want("", "web", own.Chain())
 	f.wantRenewal("", token, own.Chain())
 	f.wantRenewal("client certificate must be supplied", token, nil) // Vault's text, which must not change
-	f.wantRenewal("@not-matching", token, f.ca.Client(t, "web").Chain())
-	f.wantRenewal("@not-matching", token, f.ca.Client(t, "web", func(c *testca.Cert) { c.Key, c.SerialNumber = own.Key, own.SerialNumber }).Chain())
+	f.wantRenewal("not matching", token, f.ca.Client(t, "web").Chain())
+	f.wantRenewal("not matching", token, f.ca.Client(t, "web", func(c *testca.Cert) { c.Key, c.SerialNumber = own.Key, own.SerialNumber }).Chain())
 }
 
 func TestRenewalJudgesTheCertificateAgain(t *testing.T) {

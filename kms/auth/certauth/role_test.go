@@ -11,7 +11,6 @@ import (
 	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestRoleIsRefusedOrWarnedOf(t *testing.T) {
@@ -20,30 +19,30 @@ func TestRoleIsRefusedOrWarnedOf(t *testing.T) {
 	client := f.ca.Client(t, "web").PEM()
 	for _, c := range []struct{ field, value, refusal, warning string }{
 		{"certificate", "", "failed to parse certificate", ""}, // Vault's text, which must not change
-		{"certificate", "ca.pem", "@not-name-of-file", ""},
-		{"certificate", f.ca.PEM() + key, "@pem-block-2-not-valid-certificate", ""},
-		{"certificate", f.ca.PEM() + client[:100], "@whole-certificates", ""},
-		{"certificate", f.ca.PEM() + client, "@a-role-of-its-own", ""},
-		{"certificate", strings.Repeat(f.ca.PEM(), 200), "@more-than-64-kib", ""},
-		{"certificate", f.ca.Client(t, "web", func(c *testca.Cert) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }).PEM(), "@tls-client-authentication", ""},
-		{"certificate", f.ca.CA(t, "Old", func(c *testca.Cert) { c.NotAfter = time.Now().Add(-time.Minute) }).PEM(), "", "@expired-at"},
-		{"certificate", "\ufeff" + strings.ReplaceAll(f.ca.PEM(), "\n", `\n`), "", "@admits-every-client-certificate"},
-		{"display_name", strings.Repeat("x", 257), "@limited-to-256-bytes", ""},
-		{"display_name", f.Root, "@looks-like-a-token", ""},
-		{"allowed_names", f.Root, "@looks-like-a-token", ""},
-		{"allowed_names", strings.Repeat("x,", 129), "@at-most-128-entries", ""},
-		{"allowed_names", "spiffe://acme/web", "", "@into-allowed-uri-sans"},
-		{"allowed_metadata_extensions", "1-2-3", "@is-not-an-oid", ""},
-		{"required_extensions", "1.2.3", "@neither-oid-value", ""},
-		{"required_extensions", "hex:1.02.3:00", "@neither-oid-value", ""},
+		{"certificate", "ca.pem", "not the name of a file", ""},
+		{"certificate", f.ca.PEM() + key, "PEM block 2 is not a valid certificate", ""},
+		{"certificate", f.ca.PEM() + client[:100], "complete certificates", ""},
+		{"certificate", f.ca.PEM() + client, "a role of its own", ""},
+		{"certificate", strings.Repeat(f.ca.PEM(), 200), "more than 64 KiB", ""},
+		{"certificate", f.ca.Client(t, "web", func(c *testca.Cert) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }).PEM(), "TLS client authentication", ""},
+		{"certificate", f.ca.CA(t, "Old", func(c *testca.Cert) { c.NotAfter = time.Now().Add(-time.Minute) }).PEM(), "", "expired at"},
+		{"certificate", "\ufeff" + strings.ReplaceAll(f.ca.PEM(), "\n", `\n`), "", "accepts every client certificate"},
+		{"display_name", strings.Repeat("x", 257), "limited to 256 bytes", ""},
+		{"display_name", f.Root, "looks like a token", ""},
+		{"allowed_names", f.Root, "looks like a token", ""},
+		{"allowed_names", strings.Repeat("x,", 129), "at most 128 entries", ""},
+		{"allowed_names", "spiffe://acme/web", "", "ID in allowed_uri_sans"},
+		{"allowed_metadata_extensions", "1-2-3", "is not an OID", ""},
+		{"required_extensions", "1.2.3", "neither OID:VALUE", ""},
+		{"required_extensions", "hex:1.02.3:00", "neither OID:VALUE", ""},
 	} {
 		body := object{"certificate": f.ca.PEM()}
 		body[c.field] = c.value
 		call, err := f.writeRole("web", body)
-		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), c.refusal) || strings.Contains(err.Error(), "c2VjcmV0")) {
+		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "c2VjcmV0")) {
 			t.Errorf("%s: %v, want %q", c.field, err, c.refusal)
 		}
-		if got := strings.Join(call.Warned(), "; "); !wording.Says(t, got, c.warning) {
+		if got := strings.Join(call.Warned(), "; "); !strings.Contains(got, c.warning) {
 			t.Errorf("%s: warnings %q, want %q", c.field, got, c.warning)
 		}
 	}

@@ -9,13 +9,12 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // wantWarning checks that a call's warnings have text, or that there are none if that is "".
 func wantWarning(t *testing.T, c *node.Call, err error, text string) {
 	t.Helper()
-	if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || (got == "") != (text == "") || !wording.Says(t, got, text) {
+	if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || (got == "") != (text == "") || !strings.Contains(got, text) {
 		t.Errorf("got %v and %q, want %q", err, got, text)
 	}
 }
@@ -23,11 +22,11 @@ func wantWarning(t *testing.T, c *node.Call, err error, text string) {
 func TestUpdateThatWidensIsWarnedOf(t *testing.T) {
 	f := newFixture(t)
 	for text, body := range map[string]object{
-		"":                                  {"allowed_dns_sans": "a.shop", "allowed_organizations": "acme"},
-		"@allowed-dns-sans-no-longer-bound": {"allowed_dns_sans": ""},
-		"@allowed-dns-sans-now-admits":      {"allowed_dns_sans": "*"},
-		"@1-2-3-no-longer-bound":            {"required_extensions": "1.2.4:a"},
-		"@certificate-now-admits-cn-other":  {"certificate": f.ca.PEM() + testca.Root(t, "Other").PEM()},
+		"":                                    {"allowed_dns_sans": "a.shop", "allowed_organizations": "acme"},
+		"allowed_dns_sans is no longer bound": {"allowed_dns_sans": ""},
+		`allowed_dns_sans now allows "*"`:     {"allowed_dns_sans": "*"},
+		"1.2.3 is no longer bound":            {"required_extensions": "1.2.4:a"},
+		`certificate now allows "CN=Other`:    {"certificate": f.ca.PEM() + testca.Root(t, "Other").PEM()},
 	} {
 		f.role("web", f.ca.PEM(), "allowed_dns_sans", "*.shop", "required_extensions", "1.2.3:a")
 		c, err := f.writeRole("web", body)
@@ -60,12 +59,12 @@ func TestCRLThatFreesCertificatesIsWarnedOf(t *testing.T) {
 	for _, step := range []struct{ name, crl, text string }{
 		{"root", f.ca.CRL(t, a), ""},
 		{"root", f.ca.CRL(t, a, b), ""},
-		{"root", f.ca.CRL(t), "@no-crl-lists-2"},
-		{"root", version1(t, "Root"), "@older-than-one-replaces"},
+		{"root", f.ca.CRL(t), "2 of the revoked certificates"},
+		{"root", version1(t, "Root"), "older than the one that it replaces"},
 		{"root", f.ca.CRL(t, a), ""},
 		{"copy", f.ca.CRL(t, a), ""},
 		{"root", "", ""},
-		{"copy", "", "@no-crl-lists-1"},
+		{"copy", "", "1 of the revoked certificates"},
 	} {
 		c := f.RootCall("auth/mtls/crls/" + step.name)
 		if step.crl == "" {

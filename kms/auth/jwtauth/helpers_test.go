@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"strings"
 	"testing"
 
 	jsonv2 "github.com/go-json-experiment/json"
@@ -16,7 +17,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/mount"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 type object = map[string]any
@@ -104,7 +104,7 @@ func (m *method) want(what string, o outcome, cause, told string) {
 	switch got := o.call.RefusalFields; {
 	case cause == "" && (o.err != nil || !m.Authenticates(o.token)):
 		m.T.Errorf("%s: refused: %v: %v", what, o.err, got)
-	case cause != "" && (!errors.Is(o.err, errs.LoginRefused) || o.token != "" || got["cause"] != cause || !wording.Says(m.T, o.err.Error(), told)):
+	case cause != "" && (!errors.Is(o.err, errs.LoginRefused) || o.token != "" || got["cause"] != cause || !strings.Contains(o.err.Error(), told)):
 		m.T.Errorf("%s: got %v, %v; want the cause %s and the text %q", what, o.err, got, cause, told)
 	}
 }

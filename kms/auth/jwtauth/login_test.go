@@ -36,8 +36,8 @@ func TestRulesOfARole(t *testing.T) {
 		{object{"clock_skew_leeway": "1h"}, object{"exp": now - 61}, "", ""},
 		{object{"clock_skew_leeway": -1}, object{"exp": now - 1}, "exp", "token is expired"}, // Vault's text, which must not change
 		{nil, object{"exp": float64(now) + 600.5, "nbf": 0}, "", ""},
-		{nil, object{"exp": strconv.FormatInt(now+600, 10)}, "exp", "@not-a-number"},
-		{nil, object{"exp": 0}, "exp", "@not-a-number"},
+		{nil, object{"exp": strconv.FormatInt(now+600, 10)}, "exp", "not a number"},
+		{nil, object{"exp": 0}, "exp", "not a number"},
 		{nil, object{"nbf": now + 3000}, "nbf", "token not yet valid"},              // Vault's text, which must not change
 		{nil, object{"nbf": now, "iat": now + 3000}, "nbf", "issued in the future"}, // Vault's text, which must not change
 		{nil, object{"exp": nil}, "", ""},
@@ -48,20 +48,20 @@ func TestRulesOfARole(t *testing.T) {
 		{nil, object{"exp": nil, "iat": nil}, "exp", "no issued at (iat)"},                                                               // Vault's text, which must not change
 		{bind("ref", "main"), nil, "bound_claims.ref", `error validating claims: claim "ref" is missing`},                                // Vault's text, which must not change
 		{bind("ref", "main"), object{"ref": "Main"}, "bound_claims.ref", `claim "ref" does not match any associated bound claim values`}, // Vault's text, which must not change
-		{bind("ref", "*"), object{"ref": "main"}, "bound_claims.ref", "@does-not-match"},
+		{bind("ref", "*"), object{"ref": "main"}, "bound_claims.ref", "does not match"},
 		{bind("groups", []string{"a", "b"}), object{"groups": []string{"c", "b"}}, "", ""},
-		{bind("groups", "a"), object{"groups": []string{}}, "bound_claims.groups", "@does-not-match"},
+		{bind("groups", "a"), object{"groups": []string{}}, "bound_claims.groups", "does not match"},
 		{bind("ok", true), object{"ok": true}, "", ""},
-		{bind("ok", "true"), object{"ok": true}, "bound_claims.ok", "@does-not-match"},
-		{bind("id", 5), object{"id": "5"}, "bound_claims.id", "@does-not-match"},
+		{bind("ok", "true"), object{"ok": true}, "bound_claims.ok", "does not match"},
+		{bind("id", 5), object{"id": "5"}, "bound_claims.id", "does not match"},
 		{bind("id", 9007199254740993), object{"id": 9007199254740993}, "", ""},
-		{bind("id", 9007199254740993), object{"id": 9007199254740992}, "bound_claims.id", "@does-not-match"},
+		{bind("id", 9007199254740993), object{"id": 9007199254740992}, "bound_claims.id", "does not match"},
 		{glob, object{"ref": "refs/heads/a/b"}, "", ""},
-		{glob, object{"ref": "refs/tags/refs/heads/a"}, "bound_claims.ref", "@does-not-match"},
+		{glob, object{"ref": "refs/tags/refs/heads/a"}, "bound_claims.ref", "does not match"},
 		{bind("/k8s.io/a~1b/1/name", "web"), nested, "", ""},
-		{bind("/k8s.io/a~1b/2", "x"), nested, "bound_claims./k8s.io/a~1b/2", "@is-missing"},
-		{bind("/none/ref", "main"), object{"ref": "main"}, "bound_claims./none/ref", "@is-missing"},
-		{bind("/ref/0", "main"), object{"ref": "main"}, "bound_claims./ref/0", "@is-missing"},
+		{bind("/k8s.io/a~1b/2", "x"), nested, "bound_claims./k8s.io/a~1b/2", "is missing"},
+		{bind("/none/ref", "main"), object{"ref": "main"}, "bound_claims./none/ref", "is missing"},
+		{bind("/ref/0", "main"), object{"ref": "main"}, "bound_claims./ref/0", "is missing"},
 		{object{"user_claim": "email"}, nil, "user_claim", `claim "email" not found in token`},     // Vault's text, which must not change
 		{object{"user_claim": "k8s.io"}, nested, "user_claim", "could not be converted to string"}, // Vault's text, which must not change
 		{object{"user_claim": "/k8s.io/a~1b/0", "user_claim_json_pointer": true}, nested, "", ""},
@@ -84,7 +84,7 @@ func TestAudienceAsStringOrListIsBound(t *testing.T) {
 		m.want(fmt.Sprint(aud), m.login("r", m.issuer.Token(object{"aud": aud})), "bound_audiences", "invalid audience (aud) claim") // Vault's text, which must not change
 	}
 	_, err := m.tryRole("r", object{"bound_audiences": []string{}})
-	wantBadRequest(t, nil, err, "@bound-audiences-is-required")
+	wantBadRequest(t, nil, err, "'bound_audiences' is required")
 }
 
 func TestDiscoveryBindsTheIssuer(t *testing.T) {
@@ -130,14 +130,14 @@ func TestFailedLoginMakesNoToken(t *testing.T) {
 	for _, c := range []struct{ role, jwt, cause, told string }{
 		{"", token, "role", "missing role"},                         // Vault's text, which must not change
 		{"other", token, "role", `role "other" could not be found`}, // Vault's text, which must not change
-		{token, token, "role", "@role-not-name-could-not-found"},
+		{token, token, "role", "role (not a name) could not be found"},
 		{"r", " \n", "jwt", "missing token"},                                                        // Vault's text, which must not change
 		{"r", "abc", "jwt", "error validating token"},                                               // Vault's text, which must not change
 		{"r", withHeader(unsigned, `{"alg":"none"}`), "jwt", "error validating token"},              // Vault's text, which must not change
 		{"r", withHeader(token, `{"alg":"ES256","crit":["b64"]}`), "jwt", "error validating token"}, // Vault's text, which must not change
 		{"r", withHeader(token, `{"alg":"HS256"}`), "jwt_supported_algs", "no known key"},           // Vault's text, which must not change
 		{"r", unsigned + strings.Repeat("A", 86), "signature", "no known key"},                      // Vault's text, which must not change
-		{"r", m.issuer.Token(object{"copy": token}), "metadata", "@looks-like-a-token"},
+		{"r", m.issuer.Token(object{"copy": token}), "metadata", "looks like a token"},
 		{"r", m.issuer.Token(object{"sub": token}), "bound_subject", "invalid subject"}, // Vault's text, which must not change
 	} {
 		last = m.login(c.role, c.jwt)
@@ -226,7 +226,7 @@ func TestExplanationGoesOnAfterAFailure(t *testing.T) {
 	if out.Accepted || strings.Join(got, ", ") != want {
 		t.Errorf("the checks are %v", got)
 	}
-	wantMembers(t, out, "@the-token-has-other", "@valid-until-1970-01-01t00-16-40z", "@string-does-not-match-number-or-boolean")
+	wantMembers(t, out, `the token has \"other\"`, "valid until 1970-01-01T00:16:40Z", "a string does not match a number or boolean")
 	if out, warnings := explain(object{"jwt": m.issuer.Token(object{"ok": "true", "ref": "main"}), "certificate": "a"}); !out.Accepted || len(warnings) != 1 {
 		t.Errorf("a good token: %+v, %q", out, warnings)
 	}

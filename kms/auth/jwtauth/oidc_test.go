@@ -15,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const redirectURI = "http://localhost:8250/oidc/callback"
@@ -78,7 +77,7 @@ func TestAuthURL(t *testing.T) {
 	}
 	m.configure(m.issuer.Config(), object{"oidc_client_id": "", "oidc_client_secret": ""})
 	_, c, err := m.authURL(nil)
-	m.want("without a client", outcome{call: c, err: err}, "oidc_client_id", "@not-configured")
+	m.want("without a client", outcome{call: c, err: err}, "oidc_client_id", "not configured")
 }
 
 func TestChecksOfTheIDToken(t *testing.T) {
@@ -184,7 +183,7 @@ func TestCodeIsRedeemedOnceIfTheRoleChanges(t *testing.T) {
 func TestCallbackEscapesProviderErrors(t *testing.T) {
 	m := newMethod(t)
 	m.role("person", personRole())
-	for code, detail := range map[string]string{"invalid_grant": "@the-error-invalid-grant", "invalid_client": "@check-oidc-client-id", "<script>": "@status-400-and-no-id-token"} {
+	for code, detail := range map[string]string{"invalid_grant": "the error invalid_grant", "invalid_client": "check oidc_client_id", "<script>": "status 400 and no id_token"} {
 		m.issuer.Handle(mockissuer.TokenPath, func(w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(http.StatusBadRequest)
 			fmt.Fprintf(w, `{"error":%q,"error_description":"<script>%s"}`, code, r.PostFormValue("code"))
@@ -192,7 +191,7 @@ func TestCallbackEscapesProviderErrors(t *testing.T) {
 		body := m.consent()
 		o := m.callback(body)
 		m.want(code, o, "code", "Error exchanging oidc code") // Vault's text, which must not change
-		if said := fmt.Sprint(o.err, o.call.RefusalFields); !wording.Says(t, said, detail) || strings.Contains(said, "<") || strings.Contains(said, body["code"].(string)) {
+		if said := fmt.Sprint(o.err, o.call.RefusalFields); !strings.Contains(said, detail) || strings.Contains(said, "<") || strings.Contains(said, body["code"].(string)) {
 			t.Errorf("%s: %s", code, said)
 		}
 	}
@@ -213,7 +212,7 @@ func TestACodeOfAnotherProviderIsNotSent(t *testing.T) {
 	m := newMethod(t)
 	m.role("person", personRole())
 	response := m.consent()
-	m.want("another iss", m.callback(response, object{"iss": "https://other.example"}), "iss", "@another-provider")
+	m.want("another iss", m.callback(response, object{"iss": "https://other.example"}), "iss", "another provider")
 	if n := m.issuer.Requests(mockissuer.TokenPath); n != 0 {
 		t.Errorf("the provider got %d token requests", n)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func serveText(text string) http.HandlerFunc {
@@ -27,14 +26,14 @@ func pairs(items ...object) object { return object{"jwks_pairs": items} }
 // wantDetail checks that a login was rejected by a rule, and what the audit record says about it.
 func (m *method) wantDetail(o outcome, cause, detail string) {
 	m.T.Helper()
-	if m.want(detail, o, cause, ""); !wording.Says(m.T, o.call.RefusalFields["detail"], detail) {
+	if m.want(detail, o, cause, ""); !strings.Contains(o.call.RefusalFields["detail"], detail) {
 		m.T.Errorf("got %v, want %s", o.call.RefusalFields, detail)
 	}
 }
 
 func (m *method) wantRejected(err error, field, text string) {
 	m.T.Helper()
-	if !errors.Is(err, errs.BadRequest) || errs.Field(err) != field || !wording.Says(m.T, err.Error(), text) {
+	if !errors.Is(err, errs.BadRequest) || errs.Field(err) != field || !strings.Contains(err.Error(), text) {
 		m.T.Errorf("got %v in %q, want %s in %q", err, errs.Field(err), text, field)
 	}
 }
@@ -48,12 +47,12 @@ func TestNewKeyURLMustYieldKeys(t *testing.T) {
 	i.Handle("/empty", serveText(`{"keys":[]}`))
 	i.Handle("/unusable", serveText(`{"keys":[{"kty":"NEW"}]}`))
 	for text, change := range map[string]object{
-		"status 404":            {"jwks_url": i.URL + "/typo"},
-		"'jwks_ca_pem'":         {"jwks_ca_pem": ""},
-		"redirect":              {"jwks_url": i.URL + "/moved"},
-		"@set-has-no-keys":      {"jwks_url": i.URL + "/empty"},
-		"@set-has-no-usable":    {"jwks_url": i.URL + "/unusable"},
-		"@a-discovery-document": {"jwks_url": i.URL + mockissuer.DiscoveryPath},
+		"status 404":                      {"jwks_url": i.URL + "/typo"},
+		"'jwks_ca_pem'":                   {"jwks_ca_pem": ""},
+		"redirect":                        {"jwks_url": i.URL + "/moved"},
+		"it has no keys":                  {"jwks_url": i.URL + "/empty"},
+		"no key that verifies signatures": {"jwks_url": i.URL + "/unusable"},
+		"it is a discovery document":      {"jwks_url": i.URL + mockissuer.DiscoveryPath},
 	} {
 		_, err := m.tryConfig(keysOf(i), change)
 		m.wantRejected(err, "jwks_url", text)
@@ -69,7 +68,7 @@ func TestNewKeyURLMustYieldKeys(t *testing.T) {
 	m.role("r", binds(object{"iss": i.URL}))
 	warnings, err := m.tryConfig(pairs(keysOf(i), keysOf(mockissuer.Start(t))))
 	wantWarning(t, nil, warnings, err, "status 404")
-	m.want("without keys", m.login("r", i.Token(nil)), "keys", "@could-not-be-fetched")
+	m.want("without keys", m.login("r", i.Token(nil)), "keys", "could not be fetched")
 }
 
 func TestSeveralIssuers(t *testing.T) {
@@ -80,7 +79,7 @@ func TestSeveralIssuers(t *testing.T) {
 	m.configure(keysOf(east))
 	before := m.login("r", east.Token(nil))
 	warnings, err := m.tryConfig(both)
-	wantWarning(t, both, warnings, err, "@accepts-all-issuers")
+	wantWarning(t, both, warnings, err, "accepts tokens from all 2 of the mount")
 	data, err := m.Service.ReadConfig(m.RootCall(m.path + "config"))
 	m.Succeeds(err)
 	wantMembers(t, data, `"bound_issuer":""`, `"bound_issuer":"`+west.URL+`"}]`)
@@ -130,9 +129,9 @@ func TestEveryPairNeedsOneIssuer(t *testing.T) {
 	_, err = m.tryConfig(pairs(bound, unbound))
 	m.wantRejected(err, "jwks_pairs", "item 2")
 	_, err = m.tryConfig(pairs(secret))
-	m.wantRejected(err, "jwks_pairs", "@looks-like-a-token")
+	m.wantRejected(err, "jwks_pairs", "looks like a token")
 	_, err = m.tryConfig(pairs(bound), object{"bound_issuer": "other"})
-	m.wantRejected(err, "bound_issuer", "@issuer-in-one-place")
+	m.wantRejected(err, "bound_issuer", "either for the mount or in each item")
 }
 
 func TestAudienceClaimOfARole(t *testing.T) {
@@ -150,7 +149,7 @@ func TestAudienceClaimOfARole(t *testing.T) {
 	}
 	m.wantRenewal("a login by aud", before.token, `"bound_audiences"`)
 	_, err := m.tryRole("r", object{"bound_subject": ""}, binds(object{"client_id": mockissuer.Audience}))
-	m.wantRejected(err, "bound_claims", "@not-every-token-matches")
+	m.wantRejected(err, "bound_claims", "not every token matches")
 	for _, body := range []object{personRole(), {"audience_claim": "iss"}, {"audience_claim": "/a~b"}} {
 		_, err := m.tryRole("r", body)
 		m.wantRejected(err, "audience_claim", "")
@@ -164,8 +163,8 @@ func TestMissingClaimIsExplained(t *testing.T) {
 		token  object
 		detail string
 	}{
-		{"groups", object{"_claim_names": object{"groups": "src1"}}, "@groups-overage"},
-		{"/groups/0", object{"hasgroups": true}, "@groups-overage"},
+		{"groups", object{"_claim_names": object{"groups": "src1"}}, "too many groups"},
+		{"/groups/0", object{"hasgroups": true}, "too many groups"},
 		{"https://a.example/roles", object{"_claim_names": object{"https://a.example/roles": "src1"}}, "_claim_names"},
 		{"realm_access.roles", object{"realm_access": object{"roles": []string{"ops"}}}, "/realm_access/roles"},
 	} {

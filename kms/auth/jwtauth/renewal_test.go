@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // The table in kms/auth/withdrawal_test.go has the ways to withdraw access. These tests cover what is
@@ -31,7 +30,7 @@ func (m *method) renew(token string) error {
 func (m *method) wantRenewal(what any, token, text string) {
 	m.T.Helper()
 	err := m.renew(token)
-	if (err == nil) != (text == "") || err != nil && (!errors.Is(err, errs.TokenNotRenewable) || !wording.Says(m.T, err.Error(), text)) {
+	if (err == nil) != (text == "") || err != nil && (!errors.Is(err, errs.TokenNotRenewable) || !strings.Contains(err.Error(), text)) {
 		m.T.Errorf("%.200v: got %v, want %q", what, err, text)
 	}
 }
@@ -65,7 +64,7 @@ func TestRenewalOutlastsTheJWTAndARestart(t *testing.T) {
 	m.wantRenewal("another team", token, `"bound_claims.team"`)
 	m.role("r", binds(object{"team": "shop"}))
 	m.wantRenewal("admitted again", token, "")
-	m.wantRenewal("a damaged proof", m.loginWithProof("r", []byte("{")), "@cannot-be-checked")
+	m.wantRenewal("a damaged proof", m.loginWithProof("r", []byte("{")), "cannot be checked")
 	m.CloseRole(m.path, "r")
 	m.wantRenewal("a closed role", token, `"closed"`)
 }
@@ -202,7 +201,7 @@ func TestNarrowingWarnsOfTokensOfAnEarlierRelease(t *testing.T) {
 		t.Errorf("during an upgrade: %q", got)
 	}
 	m.wantRenewal("during an upgrade", token, "")
-	if got := narrow("c", stored.Release06Level); !wording.Says(t, got, "@1-found-can-no-longer-renewed") {
+	if got := narrow("c", stored.Release06Level); !strings.Contains(got, "(1 found) can no longer be renewed") {
 		t.Errorf("after the upgrade: %q", got)
 	}
 }

@@ -14,12 +14,11 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func wantBadRequest(t *testing.T, body object, err error, text string) {
 	t.Helper()
-	if !errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), text) {
+	if !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), text) {
 		t.Errorf("%.200v: got %v, want %q", body, err, text)
 	}
 }
@@ -28,7 +27,7 @@ func wantMembers(t *testing.T, data any, members ...string) {
 	t.Helper()
 	text, err := json.Marshal(data, json.Deterministic(true))
 	for _, member := range members {
-		if !wording.Says(t, string(text), member) {
+		if !strings.Contains(string(text), member) {
 			t.Errorf("%s lacks %s (%v)", text, member, err)
 		}
 	}
@@ -42,23 +41,23 @@ func TestConfigRefusals(t *testing.T) {
 		base, body object
 		text       string
 	}{
-		{nil, object{"default_role": "r"}, "@exactly-one-of"},
-		{pasted, object{"jwks_url": jwks}, "@exactly-one-of"},
-		{pasted, object{"bound_issuer": " "}, "@bound-issuer-is-required"},
-		{nil, object{"jwks_url": jwks}, "@bound-issuer-is-required"},
-		{pasted, object{"bound_issuer": i.Token(nil)}, "@looks-like-a-token"},
-		{pasted, object{"jwt_validation_pubkeys": "key.pem"}, "@jwt-validation-pubkeys-item-1"},
-		{pasted, object{"jwks_ca_pem": i.CA}, "@jwks-ca-pem-no-effect"},
-		{pasted, object{"oidc_discovery_ca_pem": i.CA}, "@oidc-discovery-ca-pem-no-effect"},
+		{nil, object{"default_role": "r"}, "exactly one of"},
+		{pasted, object{"jwks_url": jwks}, "exactly one of"},
+		{pasted, object{"bound_issuer": " "}, "'bound_issuer' is required"},
+		{nil, object{"jwks_url": jwks}, "'bound_issuer' is required"},
+		{pasted, object{"bound_issuer": i.Token(nil)}, "looks like a token"},
+		{pasted, object{"jwt_validation_pubkeys": "key.pem"}, "jwt_validation_pubkeys: item 1"},
+		{pasted, object{"jwks_ca_pem": i.CA}, "'jwks_ca_pem' has no effect"},
+		{pasted, object{"oidc_discovery_ca_pem": i.CA}, "'oidc_discovery_ca_pem' has no effect"},
 		{pasted, object{"jwt_supported_algs": "RS256,HS256"}, "invalid jwt_supported_algs"}, // Vault's text, which must not change
 		{pasted, object{"default_role": "a b"}, "'default_role'"},
 		{pasted, object{"oidc_client_id": "a", "oidc_client_secret": "b"}, "'oidc_discovery_url' must be set"}, // Vault's text, which must not change
-		{pasted, object{"provider_config": object{"provider": "azure"}}, "@no-provider-config"},
-		{pasted, object{"oidc_response_mode": "form_post"}, "@no-form-post"},
-		{pasted, object{"oidc_response_types": "id_token"}, "@no-implicit-flow"},
-		{nil, object{"bound_issuer": "i", "jwks_pairs": []object{pair, pair, pair, pair, pair, pair, pair, pair, pair}}, "@limited-to-8"},
-		{nil, object{"bound_issuer": "i", "jwks_url": strings.Replace(jwks, "https", "http", 1)}, "@jwks-url-url-must-begin-with-https"},
-		{nil, object{"bound_issuer": "i", "jwks_url": jwks, "jwks_ca_pem": "ca.pem"}, "@jwks-url-its-ca"},
+		{pasted, object{"provider_config": object{"provider": "azure"}}, "'provider_config' isn't supported"},
+		{pasted, object{"oidc_response_mode": "form_post"}, "doesn't support form_post"},
+		{pasted, object{"oidc_response_types": "id_token"}, "doesn't support the implicit flow"},
+		{nil, object{"bound_issuer": "i", "jwks_pairs": []object{pair, pair, pair, pair, pair, pair, pair, pair, pair}}, "limited to 8"},
+		{nil, object{"bound_issuer": "i", "jwks_url": strings.Replace(jwks, "https", "http", 1)}, "jwks_url: the URL must begin with https"},
+		{nil, object{"bound_issuer": "i", "jwks_url": jwks, "jwks_ca_pem": "ca.pem"}, "jwks_url: its CA"},
 		{i.Config(), object{"oidc_client_secret": ""}, "both 'oidc_client_id' and 'oidc_client_secret'"}, // Vault's text, which must not change
 		{i.Config(), object{"oidc_discovery_ca_pem": ""}, "certificate"},
 		{i.Config(), object{"oidc_discovery_url": i.URL + "/other"}, "status 404"},
@@ -68,9 +67,9 @@ func TestConfigRefusals(t *testing.T) {
 	}
 	m.configure(pasted) // at the stored URL, a failure would only be a warning
 	for members, text := range map[string]string{
-		`"issuer":"https://other.example"`:                                   "@neither-own-url-nor-bound-issuer",
+		`"issuer":"https://other.example"`:                                   "neither the discovery URL nor bound_issuer",
 		`"issuer":"` + i.URL + `","authorization_endpoint":"javascript:a()"`: "authorization_endpoint",
-		`"a":1`: "@with-issuer-and-jwks-uri",
+		`"a":1`: "with issuer and jwks_uri",
 	} {
 		i.Handle(mockissuer.DiscoveryPath, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"jwks_uri":%q,%s}`, jwks, members) })
 		_, err := m.tryConfig(i.Config())
@@ -89,21 +88,21 @@ func TestConfigWriteDropsKeysDuringAnOutage(t *testing.T) {
 
 	for _, change := range []object{{"oidc_discovery_url": i.URL + "/other"}, {"oidc_discovery_ca_pem": ""}, {"bound_issuer": "other"}} {
 		_, err := m.tryConfig(i.Config(), change)
-		wantBadRequest(t, change, err, "@to-drop-keys-write-current-settings-again")
+		wantBadRequest(t, change, err, "to clear the cached keys, write the current settings again")
 	}
 	m.want("after rejected writes", m.login("r", withdrawn), "", "")
 
 	for _, change := range []object{nil, {"oidc_discovery_url": i.URL + "/", "oidc_client_secret": "new"}} {
 		warnings, err := m.tryConfig(i.Config(), change)
-		wantWarning(t, change, warnings, err, "@every-node-dropped-issuers-old-keys")
-		m.want("after the write", m.login("r", withdrawn), "keys", "@could-not-be-fetched")
+		wantWarning(t, change, warnings, err, "every node has dropped the issuer's old keys")
+		m.want("after the write", m.login("r", withdrawn), "keys", "could not be fetched")
 	}
 
 	i.Handle(mockissuer.DiscoveryPath, func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"issuer":%q,"jwks_uri":%q}`, i.URL, i.URL+mockissuer.JWKSPath)
 	})
 	warnings, err := m.tryConfig(i.Config())
-	wantWarning(t, nil, warnings, err, "@logins-in-the-browser-fail")
+	wantWarning(t, nil, warnings, err, "logins in the browser fail")
 	m.want("without endpoints", m.login("r", withdrawn), "signature", "no known key") // Vault's text, which must not change
 }
 
@@ -137,28 +136,28 @@ func TestRoleRefusals(t *testing.T) {
 		body object
 		text string
 	}{
-		{object{"role_type": nil}, "@set-role-type-jwt"},
+		{object{"role_type": nil}, "set role_type=jwt"},
 		{object{"role_type": "JWT"}, "invalid 'role_type'"},                    // Vault's text, which must not change
 		{object{"bound_claims_type": "regexp"}, "invalid 'bound_claims_type'"}, // Vault's text, which must not change
 		{object{"user_claim": ""}, "a user claim must be defined"},             // Vault's text, which must not change
-		{object{"user_claim_json_pointer": true}, "@begin-with-a-slash"},
-		{object{"bound_audiences": ""}, "@bound-audiences-is-required"},
-		{object{"bound_audiences": []string{""}}, "@empty-item"},
-		{object{"bound_subject": ""}, "@not-every-token-matches"},
-		{object{"bound_subject": "", "bound_claims": object{"iss": "i", "/aud/0": "a"}}, "@not-every-token-matches"},
-		{object{"bound_subject": "", "bound_claims_type": "glob", "bound_claims": object{"sub": "*", "ref": []string{"main", "**"}}}, "@not-every-token-matches"},
-		{object{"bound_claims": object{"a": object{"b": "c"}}}, "@json-pointer"},
-		{object{"bound_claims": object{"a": []string{}}}, "@must-be-a-string"},
-		{object{"bound_claims": object{"a": nil}}, "@must-be-a-string"},
-		{object{"bound_claims": object{"a": strings.Repeat("a", 64<<10)}}, "@limited-to-64-kib"},
-		{object{"claim_mappings": "a=role"}, "@reserved"},
-		{object{"claim_mappings": "a=role_name"}, "@reserved"},
+		{object{"user_claim_json_pointer": true}, "begin with a slash"},
+		{object{"bound_audiences": ""}, "'bound_audiences' is required"},
+		{object{"bound_audiences": []string{""}}, "empty item"},
+		{object{"bound_subject": ""}, "not every token matches"},
+		{object{"bound_subject": "", "bound_claims": object{"iss": "i", "/aud/0": "a"}}, "not every token matches"},
+		{object{"bound_subject": "", "bound_claims_type": "glob", "bound_claims": object{"sub": "*", "ref": []string{"main", "**"}}}, "not every token matches"},
+		{object{"bound_claims": object{"a": object{"b": "c"}}}, "JSON pointer"},
+		{object{"bound_claims": object{"a": []string{}}}, "must be a string"},
+		{object{"bound_claims": object{"a": nil}}, "must be a string"},
+		{object{"bound_claims": object{"a": strings.Repeat("a", 64<<10)}}, "limited to 64 KiB"},
+		{object{"claim_mappings": "a=role"}, "reserved"},
+		{object{"claim_mappings": "a=role_name"}, "reserved"},
 		{object{"claim_mappings": "a="}, "empty"},
-		{object{"claim_mappings": "a=k,b=k"}, "@multiple-keys"},
-		{object{"claim_mappings": many}, "@limited-to-63"},
-		{object{"verbose_oidc_logging": true}, "@would-log-tokens"},
-		{object{"allowed_redirect_uris": "localhost:8250/oidc/callback"}, "@whole-url"},
-		{object{"allowed_redirect_uris": "https://*.example/"}, "@wildcard"},
+		{object{"claim_mappings": "a=k,b=k"}, "multiple keys"},
+		{object{"claim_mappings": many}, "limited to 63"},
+		{object{"verbose_oidc_logging": true}, "would log tokens"},
+		{object{"allowed_redirect_uris": "localhost:8250/oidc/callback"}, "whole URL"},
+		{object{"allowed_redirect_uris": "https://*.example/"}, "wildcard"},
 	} {
 		_, err := m.tryRole("r", jobRole(), c.body)
 		wantBadRequest(t, c.body, err, c.text)
@@ -172,16 +171,16 @@ func TestRoleWarnings(t *testing.T) {
 		text       string
 	}{
 		{jobRole(), nil, ""},
-		{jobRole(), object{"groups_claim": "groups"}, "@no-groups"},
-		{jobRole(), object{"oidc_scopes": "email"}, "@no-effect-on-role-of-type-jwt"},
-		{jobRole(), object{"bound_claims": object{"ref": "refs/*"}}, "@unless-bound-claims-type-glob"},
-		{jobRole(), object{"bound_subject": "repo:*"}, "@bind-sub-in-bound-claims"},
-		{jobRole(), object{"user_claim": "/a/b"}, "@not-a-json-pointer"},
-		{personRole(), object{"bound_subject": ""}, "@admits-everybody"},
-		{personRole(), object{"expiration_leeway": 5}, "@no-effect-on-role-of-type-oidc"},
+		{jobRole(), object{"groups_claim": "groups"}, "no groups"},
+		{jobRole(), object{"oidc_scopes": "email"}, "no effect on a role of the type jwt"},
+		{jobRole(), object{"bound_claims": object{"ref": "refs/*"}}, "unless 'bound_claims_type' is glob"},
+		{jobRole(), object{"bound_subject": "repo:*"}, "bind sub in 'bound_claims'"},
+		{jobRole(), object{"user_claim": "/a/b"}, "not a JSON pointer"},
+		{personRole(), object{"bound_subject": ""}, "accepts everybody"},
+		{personRole(), object{"expiration_leeway": 5}, "no effect on a role of the type oidc"},
 	} {
 		warnings, err := m.tryRole("r"+strconv.Itoa(i), c.base, c.body)
-		if got := strings.Join(warnings, "\n"); err != nil || len(warnings) > 1 || (got == "") != (c.text == "") || !wording.Says(t, got, c.text) {
+		if got := strings.Join(warnings, "\n"); err != nil || len(warnings) > 1 || (got == "") != (c.text == "") || !strings.Contains(got, c.text) {
 			t.Errorf("%v: got %v and %q, want %q", c.body, err, warnings, c.text)
 		}
 	}
@@ -198,7 +197,7 @@ func TestUpdateChangesOnlyWhatItNames(t *testing.T) {
 	wantMembers(t, data, `"role_type":"jwt"`, `"bound_claims_type":"glob"`, `"bound_claims":{"id":9007199254740993,"ref":["a*",true]}`, `"token_ttl":60`,
 		`"clock_skew_leeway":-1`, `"expiration_leeway":-120`, `"not_before_leeway":5`, `"groups_claim":""`)
 	_, err = m.tryRole("r", object{"bound_subject": "", "bound_claims": ""})
-	wantBadRequest(t, nil, err, "@not-every-token-matches")
+	wantBadRequest(t, nil, err, "not every token matches")
 }
 
 func TestKeysGoWithTheirMount(t *testing.T) {

@@ -10,13 +10,12 @@ import (
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // wantWarning checks that there is one warning and that it has text, or none if text is "".
 func wantWarning(t *testing.T, body object, warnings []string, err error, text string) {
 	t.Helper()
-	if got := strings.Join(warnings, "\n"); err != nil || len(warnings) > 1 || (got == "") != (text == "") || !wording.Says(t, got, text) {
+	if got := strings.Join(warnings, "\n"); err != nil || len(warnings) > 1 || (got == "") != (text == "") || !strings.Contains(got, text) {
 		t.Errorf("%v: got %v and %q, want %q", body, err, warnings, text)
 	}
 }
@@ -31,17 +30,17 @@ func TestUpdateThatWidensOrCannotMatchIsWarnedOf(t *testing.T) {
 		before, after object
 		text          string
 	}{
-		{binds(object{"id": 1, "ref": "main"}), binds(object{"ref": "next"}), "@bound-claims-id-no-longer-bound"},
-		{binds(object{"id": "1"}), binds(object{"id": 1}), "@bound-claims-id-now-admits-1"},
-		{binds(object{"id": 1}), object{"bound_subject": ""}, "@bound-subject-no-longer-bound"},
-		{nil, object{"bound_audiences": "other"}, "@bound-audiences-now-admits-other"},
-		{binds(object{"ref": "v*"}), object{"bound_claims_type": "glob"}, "@ref-now-admits-v"},
-		{globs(object{"ref": "v1*"}), globs(object{"ref": "v*"}), "@ref-now-admits-v"},
-		{object{"token_bound_cidrs": "10.0.0.0/8"}, object{"token_bound_cidrs": ""}, "@token-bound-cidrs-no-longer-bound"},
+		{binds(object{"id": 1, "ref": "main"}), binds(object{"ref": "next"}), `bound_claims.id is no longer bound; bound_claims.ref now allows "next"`},
+		{binds(object{"id": "1"}), binds(object{"id": 1}), `bound_claims.id now allows "1 (not a string)"`},
+		{binds(object{"id": 1}), object{"bound_subject": ""}, "bound_subject is no longer bound"},
+		{nil, object{"bound_audiences": "other"}, `bound_audiences now allows "other"`},
+		{binds(object{"ref": "v*"}), object{"bound_claims_type": "glob"}, `ref now allows "v*"`},
+		{globs(object{"ref": "v1*"}), globs(object{"ref": "v*"}), `ref now allows "v*"`},
+		{object{"token_bound_cidrs": "10.0.0.0/8"}, object{"token_bound_cidrs": ""}, "token_bound_cidrs is no longer bound"},
 		{globs(object{"ref": "v*"}), globs(object{"ref": "v1*", "id": 1}), ""},
 		{binds(object{"ref": []string{"a", "b"}}), globs(object{"ref": "a"}), ""},
-		{nil, binds(object{"id": ""}), "@has-an-empty-value"},
-		{nil, binds(object{"ref": "main,next"}), "@one-value-with-a-comma"},
+		{nil, binds(object{"id": ""}), "has an empty value"},
+		{nil, binds(object{"ref": "main,next"}), "one value with a comma"},
 		{nil, binds(object{"group": "CN=a,OU=b"}), ""},
 	} {
 		m.role("r"+strconv.Itoa(i), jobRole(), c.before)
@@ -78,11 +77,11 @@ func TestConfigNamesTheWayOut(t *testing.T) {
 	m := newMethod(t)
 	i := m.issuer
 	_, err := m.tryConfig(object{"oidc_discovery_url": i.URL})
-	wantBadRequest(t, nil, err, "@ca-in-oidc-discovery-ca-pem")
+	wantBadRequest(t, nil, err, "CA in 'oidc_discovery_ca_pem'")
 	_, err = m.tryConfig(keysOf(i), object{"jwks_ca_pem": ""})
-	wantBadRequest(t, nil, err, "@ca-in-jwks-ca-pem")
+	wantBadRequest(t, nil, err, "CA in 'jwks_ca_pem'")
 	warnings, err := m.tryConfig(i.Config(), object{"bound_issuer": i.URL + "/"})
-	wantWarning(t, nil, warnings, err, "@the-discovery-document-names")
+	wantWarning(t, nil, warnings, err, "the discovery document names")
 }
 
 func TestOutageIsNoVerdict(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestFailedLoginMakesNoToken(t *testing.T) {
@@ -75,13 +74,13 @@ func TestOnlyTheReviewIsTrusted(t *testing.T) {
 		answer, detail string
 		renewal        error
 	}{
-		{201, `{"status": {"error": "no: ` + good + " " + reviewer + `"}}`, "@refuses-token-no-token-token", errs.TokenNotRenewable},
-		{201, strings.Replace(accepted, "true", "false", 1), "@refuses-the-token", errs.TokenNotRenewable},
-		{201, strings.Replace(accepted, `"signet"`, "", 1), "@does-not-confirm-the-audience", errs.TokenNotRenewable},
-		{201, strings.Replace(accepted, "shop:web", "shop:worker", 1), "@takes-the-token", errs.TokenNotRenewable},
-		{200, "{}", "@no-tokenreview", errs.Busy},
-		{200, "<html>", "@not-of-api-server", errs.Busy},
-		{201, accepted + strings.Repeat(" ", 300<<10), "@more-than-256-kib", errs.Busy},
+		{201, `{"status": {"error": "no: ` + good + " " + reviewer + `"}}`, "refuses the token: no: [token] [token]", errs.TokenNotRenewable},
+		{201, strings.Replace(accepted, "true", "false", 1), "refuses the token", errs.TokenNotRenewable},
+		{201, strings.Replace(accepted, `"signet"`, "", 1), "does not confirm the audience", errs.TokenNotRenewable},
+		{201, strings.Replace(accepted, "shop:web", "shop:worker", 1), "takes the token for", errs.TokenNotRenewable},
+		{200, "{}", "no TokenReview", errs.Busy},
+		{200, "<html>", "not that of an API server", errs.Busy},
+		{201, accepted + strings.Repeat(" ", 300<<10), "more than 256 KiB", errs.Busy},
 		{302, accepted, "redirect", errs.Busy},
 		{401, accepted, "401 to token_reviewer_jwt", errs.Busy},
 		{403, accepted, "system:auth-delegator", errs.Busy},
@@ -90,7 +89,7 @@ func TestOnlyTheReviewIsTrusted(t *testing.T) {
 		f.answers(c.status, c.answer)
 		call := f.begin()
 		_, err := f.loginOn(call, "web", good)
-		if !says(err, errs.LoginDenied, "") || err.Error() != "permission denied" || call.RefusalFields["cause"] != "token_review" || !wording.Says(t, call.RefusalFields["detail"], c.detail) {
+		if !says(err, errs.LoginDenied, "") || err.Error() != "permission denied" || call.RefusalFields["cause"] != "token_review" || !strings.Contains(call.RefusalFields["detail"], c.detail) {
 			t.Errorf("%v, %v; want %q", err, call.RefusalFields, c.detail)
 		}
 		if errors.As(err, new(interface{ Advice() string })) != (c.renewal == errs.Busy) {
@@ -124,7 +123,7 @@ func TestRenewalEndsWithTheJWTOrTheRule(t *testing.T) {
 	}
 	f.must(f.writeRole(nil))
 	f.AdvanceTime(2 * time.Hour)
-	if err := f.renew(token); !errors.Is(err, errs.TokenNotRenewable) || !wording.Says(t, err.Error(), "@has-expired-log-in-again") ||
+	if err := f.renew(token); !errors.Is(err, errs.TokenNotRenewable) || !strings.Contains(err.Error(), "has expired; log in again") ||
 		!f.Authenticates(token) {
 		t.Errorf("after the JWT has expired: %v", err)
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
@@ -22,45 +21,45 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 		changes          object
 		refusal, warning string
 	}{
-		{f.writeConfig, object{"kubernetes_host": ""}, "@no-host-provided", ""},
-		{f.writeConfig, object{"kubernetes_host": "cluster.example:6443"}, "@begins-with", ""},
-		{f.writeConfig, object{"kubernetes_host": "http://cluster.example"}, "@must-begin-with", ""},
-		{f.writeConfig, object{"kubernetes_host": "https://cluster.example?a"}, "@a-query", ""},
-		{f.writeConfig, object{"issuer": jwt(nil)}, "@looks-like-a-token", ""},
-		{f.writeConfig, object{"kubernetes_ca_cert": base64.StdEncoding.EncodeToString([]byte(f.ca))}, "@decoded-from-base64", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "one\ntwo three"}, "@must-be-one-token", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": jwt(object{"exp": 1600000000})}, "@reviewer-expired", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": encoded}, "@reviewer-in-base64", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": encoded[:76] + "\n" + encoded[76:]}, "@reviewer-in-base64", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "<your reviewer JWT>"}, "@reviewer-placeholder", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "$SA_JWT_TOKEN"}, "@reviewer-placeholder", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "{{ .Values.token }}"}, "@reviewer-placeholder", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "@/var/run/secrets/kubernetes.io/serviceaccount/token"}, "@reviewer-placeholder", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "kubeconfig-u-abc:static"}, "", "@reviewer-not-a-jwt"},
-		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)[:60]}, "", "@reviewer-not-a-jwt"},
+		{f.writeConfig, object{"kubernetes_host": ""}, "no host provided", ""},
+		{f.writeConfig, object{"kubernetes_host": "cluster.example:6443"}, "begins with https://", ""},
+		{f.writeConfig, object{"kubernetes_host": "http://cluster.example"}, "must begin with https://", ""},
+		{f.writeConfig, object{"kubernetes_host": "https://cluster.example?a"}, "a query", ""},
+		{f.writeConfig, object{"issuer": jwt(nil)}, "looks like a token", ""},
+		{f.writeConfig, object{"kubernetes_ca_cert": base64.StdEncoding.EncodeToString([]byte(f.ca))}, "decoded from base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "one\ntwo three"}, "must be one token", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(object{"exp": 1600000000})}, "token_reviewer_jwt expired at", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": encoded}, "is still in base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": encoded[:76] + "\n" + encoded[76:]}, "is still in base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "<your reviewer JWT>"}, "is a placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "$SA_JWT_TOKEN"}, "is a placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "{{ .Values.token }}"}, "is a placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "@/var/run/secrets/kubernetes.io/serviceaccount/token"}, "is a placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "kubeconfig-u-abc:static"}, "", "is not a JWT"},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)[:60]}, "", "is not a JWT"},
 		{f.writeConfig, object{"pem_keys": "sa.pub"}, "pem_keys", ""},
-		{f.writeConfig, object{"disable_iss_validation": false}, "", "@no-effect-without-issuer"},
-		{f.writeConfig, object{"issuer": "https://cluster.example"}, "", "@issuer-has-no-effect"},
-		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)}, "", "@token-reviewer-jwt-expires"},
-		{f.writeConfig, object{"token_reviewer_jwt": nil}, "", "@each-callers-token-reviews-itself"},
+		{f.writeConfig, object{"disable_iss_validation": false}, "", "no effect without issuer"},
+		{f.writeConfig, object{"issuer": "https://cluster.example"}, "", "issuer has no effect"},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)}, "", "token_reviewer_jwt expires at"},
+		{f.writeConfig, object{"token_reviewer_jwt": nil}, "", "each caller's token is used for its own TokenReview"},
 
-		{f.writeRole, object{"audience": ""}, "@projected-serviceaccounttoken", ""},
-		{f.writeRole, object{"audience": jwt(nil)}, "@looks-like-a-token", ""},
-		{f.writeRole, object{"audience": strings.Repeat("x", 5000)}, "@limited-to", ""},
-		{f.writeRole, object{"bound_service_account_names": ""}, "@bound-service-account-names-can-not-empty", ""},
-		{f.writeRole, object{"bound_service_account_namespaces": ""}, "@bound-service-account-namespaces-can-not-empty", ""},
-		{f.writeRole, object{"bound_service_account_namespaces": "*,shop"}, "@can-not-mix", ""},
-		{f.writeRole, object{"alias_name_source": "name"}, "@invalid-alias-name-source", ""},
-		{f.writeRole, object{selector: "matchLabels:\n  team: shop"}, "@yaml-is-not-read", ""},
-		{f.writeRole, object{"bound_service_account_names": "shop:web"}, "", "@matches-nothing"},
-		{f.writeRole, object{"bound_service_account_names": "*"}, "", "@bound-service-account-names-now-admits"},
-		{f.writeRole, object{selector: `{"matchLabels": {"a": "b"}}`}, "", "@bound-service-account-namespaces-now-admits"},
+		{f.writeRole, object{"audience": ""}, "projected serviceAccountToken", ""},
+		{f.writeRole, object{"audience": jwt(nil)}, "looks like a token", ""},
+		{f.writeRole, object{"audience": strings.Repeat("x", 5000)}, "limited to", ""},
+		{f.writeRole, object{"bound_service_account_names": ""}, `"bound_service_account_names" can not be empty`, ""},
+		{f.writeRole, object{"bound_service_account_namespaces": ""}, `"bound_service_account_namespaces" can not be empty`, ""},
+		{f.writeRole, object{"bound_service_account_namespaces": "*,shop"}, `can not mix "*"`, ""},
+		{f.writeRole, object{"alias_name_source": "name"}, "invalid alias_name_source", ""},
+		{f.writeRole, object{selector: "matchLabels:\n  team: shop"}, "YAML is not supported", ""},
+		{f.writeRole, object{"bound_service_account_names": "shop:web"}, "", "matches nothing"},
+		{f.writeRole, object{"bound_service_account_names": "*"}, "", `bound_service_account_names now allows "*"`},
+		{f.writeRole, object{selector: `{"matchLabels": {"a": "b"}}`}, "", "bound_service_account_namespaces now allows"},
 	} {
 		call, err := c.write(c.changes)
-		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), c.refusal) || strings.Contains(err.Error(), "eyJ")) {
+		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "eyJ")) {
 			t.Errorf("%v, want %q", err, c.refusal)
 		}
-		if got := strings.Join(call.Warned(), "; "); !wording.Says(t, got, c.warning) {
+		if got := strings.Join(call.Warned(), "; "); !strings.Contains(got, c.warning) {
 			t.Errorf("warnings %q, want %q", got, c.warning)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // The tests of package api try each kind of credential at each endpoint.
@@ -22,8 +21,8 @@ func TestMisplacedPassesTheWantedForm(t *testing.T) {
 			t.Errorf("form %d: %s", form, cause)
 		}
 	}
-	for text, want := range map[string]string{"Bearer " + token: "Authorization", `"` + token + `"`: "quotes", token + "\u200b": "U+200B", "sgb.x": "@batch-token"} {
-		if cause := credential.Misplaced(text, credential.FormSecretID); !wording.Says(t, cause, want) {
+	for text, want := range map[string]string{"Bearer " + token: "Authorization", `"` + token + `"`: "quotes", token + "\u200b": "U+200B", "sgb.x": "batch token"} {
+		if cause := credential.Misplaced(text, credential.FormSecretID); !strings.Contains(cause, want) {
 			t.Errorf("%q does not name %s", cause, want)
 		}
 	}

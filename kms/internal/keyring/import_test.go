@@ -14,6 +14,7 @@ import (
 	"errors"
 	"math/big"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
@@ -21,7 +22,6 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // wrapped encrypts the key material in plain for import, as a client would.
@@ -225,13 +225,13 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 		"RSA with exponent 3":      {keystate.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.E = 3 }), ""},
 		"RSA of other parts":       {keystate.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.D.Add(k.D, big.NewInt(2)) }), ""},
 		"RSA with another modulus": {keystate.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.N.Add(k.N, big.NewInt(2)) }), ""},
-		"an X25519 key":            {keystate.Ed25519, pkcs8(t, x25519), "@another-algorithm"},
+		"an X25519 key":            {keystate.Ed25519, pkcs8(t, x25519), "algorithm doesn't match"},
 		"P-224":                    {keystate.ECDSAP256, pkcs8(t, p224), "P-224"},
 		"a scalar of 0":            {keystate.ECDSAP256, scalar(t, p256, new(big.Int)), ""},
 		"a scalar of n":            {keystate.ECDSAP256, scalar(t, p256, elliptic.P256().Params().N), ""},
-		"a byte more":              {keystate.ECDSAP256, append(slices.Clone(p256), 0), "@trailing-data"},
-		"a byte more inside":       {keystate.Ed25519, inside(t, ed, 0), "@trailing-data"},
-		"two keys":                 {keystate.Ed25519, append(slices.Clone(ed), ed...), "@trailing-data"},
+		"a byte more":              {keystate.ECDSAP256, append(slices.Clone(p256), 0), "trailing data"},
+		"a byte more inside":       {keystate.Ed25519, inside(t, ed, 0), "trailing data"},
+		"two keys":                 {keystate.Ed25519, append(slices.Clone(ed), ed...), "trailing data"},
 		"short by a byte":          {keystate.ECDSAP256, p256[:len(p256)-1], "PKCS #8"},
 		"a seed of 31 bytes":       {keystate.Ed25519, shortSeed(t), ""},
 		"a bare seed":              {keystate.Ed25519, randomBytes(32), "PKCS #8"},
@@ -242,13 +242,13 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 		"AES of another size":      {keystate.AES256GCM, randomBytes(16), "16 bytes"},
 		"AES-128 of 32 bytes":      {keystate.AES128GCM, randomBytes(32), "32 bytes"},
 		"AES-192":                  {keystate.AES256GCM, randomBytes(24), "24 bytes"},
-		"AES of one byte":          {keystate.AES256GCM, bytes.Repeat([]byte{7}, 32), "@the-same"},
+		"AES of one byte":          {keystate.AES256GCM, bytes.Repeat([]byte{7}, 32), "the same"},
 		"a short hmac key":         {keystate.HMAC, randomBytes(31), "31 bytes"},
 		"a long hmac key":          {keystate.HMAC, randomBytes(513), "513 bytes"},
-		"an hmac key of zeros":     {keystate.HMAC, make([]byte, 64), "@the-same"},
+		"an hmac key of zeros":     {keystate.HMAC, make([]byte, 64), "the same"},
 	} {
 		v, _, err := w.imports(c.typ, &Imported{Ciphertext: wrapped(t, to, crypto.SHA256, randomBytes(32), c.plain)})
-		if !errors.Is(err, ErrImport) || v != nil || !wording.Says(t, err.Error(), c.text) {
+		if !errors.Is(err, ErrImport) || v != nil || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v", desc, err)
 		}
 	}

@@ -16,7 +16,6 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -236,7 +235,7 @@ func TestVersionsWithoutAnHMACKeyStillWork(t *testing.T) {
 		}
 		for _, action := range []pass.Action{pass.HMAC, pass.VerifyHMAC} {
 			err := operations(k, v, pass.Mint(action, v.ID()))[action]()
-			if !errors.Is(err, ErrNoHMACKey) || !wording.Says(t, err.Error(), "@rotate-the-key") {
+			if !errors.Is(err, ErrNoHMACKey) || !strings.Contains(err.Error(), "rotate the key") {
 				t.Errorf("%s %s: %v", typ, action, err)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/c2sp/wycheproof"
@@ -22,7 +23,6 @@ import (
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func mldsaTypes() []keystate.KeyType {
@@ -132,18 +132,18 @@ func TestMLDSAImportRefusals(t *testing.T) {
 		der  []byte
 		want string
 	}{
-		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, x.Expanded), "@without-its-seed"},
-		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{flipped(x.Seed, 0), x.Expanded}), "@the-seed-and-the-expanded"},
-		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{x.Seed, flipped(x.Expanded, len(x.Expanded)-1)}), "@the-seed-and-the-expanded"},
-		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{x.Seed, {}}), "@the-seed-and-the-expanded"},
-		{keystate.MLDSA44, otherPublic, "@the-seed-and-the-public"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, x.Expanded), "without its seed"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{flipped(x.Seed, 0), x.Expanded}), "the expanded ML-DSA key doesn't match"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{x.Seed, flipped(x.Expanded, len(x.Expanded)-1)}), "the expanded ML-DSA key doesn't match"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{x.Seed, {}}), "the expanded ML-DSA key doesn't match"},
+		{keystate.MLDSA44, otherPublic, "the public ML-DSA key doesn't match"},
 		{keystate.MLDSA44, append(slices.Clone(both), 0), "damaged"},
-		{keystate.MLDSA44, x.Seed, "@not-a-pkcs-8"},
-		{keystate.MLDSA44, ed, "@ed25519-key-and-type-ml-dsa-44"},
-		{keystate.MLDSA65, both, "@ml-dsa-44-key"},
-		{keystate.Ed25519, both, "@ml-dsa-44-key-and-type-ed25519"},
+		{keystate.MLDSA44, x.Seed, "not a PKCS #8"},
+		{keystate.MLDSA44, ed, "it is an ed25519 key, but the requested type is ml-dsa-44"},
+		{keystate.MLDSA65, both, "it is an ML-DSA-44 key, but the requested type is ml-dsa-65"},
+		{keystate.Ed25519, both, "it is an ML-DSA-44 key, but the requested type is ed25519"},
 	} {
-		if _, err := adoptMLDSA(k, c.typ, c.der); !errors.Is(err, ErrImport) || !wording.Says(t, err.Error(), c.want) {
+		if _, err := adoptMLDSA(k, c.typ, c.der); !errors.Is(err, ErrImport) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %q", err, c.want)
 		}
 	}

@@ -2,11 +2,11 @@ package keyring
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestParseHash(t *testing.T) {
@@ -51,9 +51,9 @@ func TestCheckRefuses(t *testing.T) {
 		want error
 		text string
 	}{
-		{"rsa-1024", Options{}, ErrKeyType, "@unknown-key-type-rsa-1024"},
+		{"rsa-1024", Options{}, ErrKeyType, "unknown key type rsa-1024"},
 		{keystate.AES256GCM, Options{}, ErrUnsupported, "key type aes256-gcm96 does not support signing"}, // Vault's text, which must not change
-		{keystate.ECDSAP256, Options{Hash: "md5"}, ErrHash, "@invalid-hash-algorithm-md5"},
+		{keystate.ECDSAP256, Options{Hash: "md5"}, ErrHash, `invalid hash algorithm "md5"`},
 		{keystate.ECDSAP256, Options{Hash: HashNone}, ErrHashNone, ""},
 		{keystate.ECDSAP256, Options{Hash: HashNone, PKCS1v15: true}, ErrHashNone, ""},
 		{keystate.RSA2048, Options{Hash: HashNone, Prehashed: true}, ErrHashNone, "hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15"}, // Vault's text, which must not change
@@ -62,11 +62,11 @@ func TestCheckRefuses(t *testing.T) {
 		{keystate.Ed25519, Options{Prehashed: true, Hash: HashNone}, ErrPrehashedEd25519, ""},
 		{keystate.Ed25519, Options{Prehashed: true, Hash: SHA3_512}, ErrPrehashedEd25519, ""},
 		{keystate.RSA2048, Options{Salt: -3}, ErrSalt, ""},
-		{keystate.RSA2048, Options{Salt: 256 - 32 - 2 + 1}, ErrSalt, "@invalid-salt-length-223-rsa-2048"},
+		{keystate.RSA2048, Options{Salt: 256 - 32 - 2 + 1}, ErrSalt, "1 to 222"},
 		{keystate.RSA4096, Options{Hash: SHA512, Salt: 512 - 64 - 2 + 1}, ErrSalt, ""},
 	} {
 		err := c.o.Check(c.typ)
-		if !errors.Is(err, c.want) || !wording.Says(t, err.Error(), c.text) {
+		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s %+v: %v, want %v", c.typ, c.o, err, c.want)
 		}
 		if err := c.o.CheckSign(c.typ); !errors.Is(err, c.want) {

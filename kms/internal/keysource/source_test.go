@@ -28,7 +28,6 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/keycache"
 	"github.com/signet-kms/signet/kms/internal/outbound"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func must[T any](v T, err error) T {
@@ -140,13 +139,13 @@ func TestWhatIssuersPublish(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"key.pem": "@want-the-text", publicPEM(r) + publicPEM(r)[:90]: "@want-the-text", set(): "@no-keys", `{"keys":7}`: "@not-a-jwk-set",
-		armor("PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(r))): "@private-key", set(good, jwk(r)): "@private-or-symmetric", jwk([]byte("secret")): "@private-or-symmetric",
-		set(good, jwk(r, "alg", "NEW", "kid", 7)):           "@private-or-symmetric",
-		publicPEM(must(rsa.GenerateKey(rand.Reader, 1024))): "@2048-to-8192-bits", jwk(public, "use", "enc"): "@no-key-that-verifies",
-		set(strings.Repeat(good+",", maxKeys) + good): "@more-than-100",
+		"key.pem": "expected a complete", publicPEM(r) + publicPEM(r)[:90]: "expected a complete", set(): "no keys", `{"keys":7}`: "not a JWK Set",
+		armor("PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(r))): "private key", set(good, jwk(r)): "private or symmetric", jwk([]byte("secret")): "private or symmetric",
+		set(good, jwk(r, "alg", "NEW", "kid", 7)):           "private or symmetric",
+		publicPEM(must(rsa.GenerateKey(rand.Reader, 1024))): "2048 to 8192 bits", jwk(public, "use", "enc"): "no key that verifies",
+		set(strings.Repeat(good+",", maxKeys) + good): "more than 100",
 	} {
-		if _, err := New(outbound.Policy{}, Settings{Pasted: []string{text}}); err == nil || !wording.Says(t, err.Error(), want) {
+		if _, err := New(outbound.Policy{}, Settings{Pasted: []string{text}}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: got %v, want %q", text, err, want)
 		}
 	}

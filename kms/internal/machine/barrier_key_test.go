@@ -3,6 +3,7 @@ package machine
 import (
 	"bytes"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -11,7 +12,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -111,32 +111,32 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 		"without a record": {func(b *fixture) any {
 			cmd, _ := b.nextRotation()
 			return b.entry(cmd)
-		}, "@entry-no-seal-record"},
+		}, "has no seal record"},
 		"two records": {func(b *fixture) any {
 			cmd, record := b.nextRotation()
 			_, other := b.nextRotation()
 			return b.entry(cmd, record, other)
-		}, "@entry-two-seal-records"},
+		}, "has two seal records"},
 		"MAC altered": {func(b *fixture) any {
 			cmd, record := b.nextRotation()
 			record.Data[len(record.Data)-1] ^= 1
 			return b.entry(cmd, record)
-		}, "@changed-outside-of-the-cluster"},
+		}, "changed outside of the cluster"},
 		"MAC missing": {func(b *fixture) any {
 			cmd, record := b.nextRotation()
 			record.Data = record.Data[:len(record.Data)-41]
 			return b.entry(cmd, record)
-		}, "@changed-outside-of-the-cluster"},
+		}, "changed outside of the cluster"},
 		"the current record": {func(b *fixture) any {
 			cmd, _ := b.nextRotation()
 			return b.entry(cmd, logentry.Part{Kind: logentry.PartSeal, Data: b.live.record.Encode()})
-		}, "@the-same-record"},
+		}, "the same record"},
 		"an older record": {func(b *fixture) any {
 			old := b.live.record
 			b.rotate()
 			cmd, _ := b.nextRotation()
 			return b.entry(cmd, logentry.Part{Kind: logentry.PartSeal, Data: old.Encode()})
-		}, "@does-not-continue"},
+		}, "isn't a valid update"},
 		"another seal": {func(b *fixture) any {
 			record, _, _, err := seal.Create(seal.Params{ClusterID: "cluster", Shares: 1, Threshold: 1, Now: 1})
 			if err != nil {
@@ -148,14 +148,14 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 			}
 			cmd, _ := b.nextRotation()
 			return b.entry(cmd, logentry.Part{Kind: logentry.PartSeal, Data: ClearRecord{Body: body, MAC: []byte("m")}.Encode()})
-		}, "@a-second-seal-record"},
+		}, "second seal record"},
 	} {
 		b := newFixture(t)
 		keyVersion, record := b.live.opened.Barrier().KeyVersion(), b.live.record
 		got := c.try(b)
 		var fatal *raftstore.Fatal
 		err, _ := got.(error)
-		if !errors.As(err, &fatal) || !wording.Says(t, err.Error(), c.wantText) {
+		if !errors.As(err, &fatal) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v", name, got)
 			continue
 		}
@@ -165,7 +165,7 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 		if b.late.SealRecord() == nil || name == "another seal" {
 			continue // b.late rejected the entry while still sealed, so there is no unseal to test
 		}
-		if err := b.late.Unseal(b.open(b.late)); !errors.As(err, &fatal) || !wording.Says(t, err.Error(), c.wantText) {
+		if err := b.late.Unseal(b.open(b.late)); !errors.As(err, &fatal) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s, at unseal: %v", name, err)
 		}
 		if b.late.opened != nil || b.late.state != nil {

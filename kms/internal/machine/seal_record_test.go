@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -13,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -163,22 +163,22 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 		try      func(b *fixture) any
 		wantText string
 	}{
-		"without a record": {func(b *fixture) any { cmd, _ := b.nextSeal("x"); return b.entry(cmd) }, "@entry-no-seal-record"},
+		"without a record": {func(b *fixture) any { cmd, _ := b.nextSeal("x"); return b.entry(cmd) }, "has no seal record"},
 		"MAC altered": {func(b *fixture) any {
 			cmd, record := b.nextSeal("x")
 			record.Data[len(record.Data)-1] ^= 1
 			return b.entry(cmd, record)
-		}, "@changed-outside-of-the-cluster"},
+		}, "changed outside of the cluster"},
 		"a rotation's record": {func(b *fixture) any {
 			cmd, _ := b.nextSeal("x")
 			_, record := b.nextRotation()
 			return b.entry(cmd, record)
-		}, "@revision-0-want-1"},
+		}, "its revision is 0, expected 1"},
 		"a migration's record": {func(b *fixture) any {
 			cmd, _ := b.nextRotation()
 			_, record := b.nextSeal("x")
 			return b.entry(cmd, record)
-		}, "@format-differs"},
+		}, "format differs"},
 		"both at once": {func(b *fixture) any {
 			rotation, _ := b.nextRotation()
 			migration, record := b.nextSeal("x")
@@ -210,7 +210,7 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 			}
 			continue
 		}
-		if !errors.As(err, &fatal) || !wording.Says(t, err.Error(), c.wantText) {
+		if !errors.As(err, &fatal) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v", name, got)
 			continue
 		}

@@ -3,10 +3,10 @@ package machine
 import (
 	"bytes"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/raftstore"
-	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -129,7 +129,7 @@ func TestSnapshotWithTwoSealRecordsIsRefused(t *testing.T) {
 	(&fieldWriter{w: field}).field(fieldSeal, b.live.record.Encode())
 	content := b.bytes(taken)
 	twice := append(append([]byte(snapshotMagic), field.Bytes()...), content[len(snapshotMagic):]...)
-	if err := new(Machine).Restore(bytes.NewReader(twice)); err == nil || !wording.Says(t, err.Error(), "@two-seal-records") {
+	if err := new(Machine).Restore(bytes.NewReader(twice)); err == nil || !strings.Contains(err.Error(), "two seal records") {
 		t.Errorf("%v", err)
 	}
 }

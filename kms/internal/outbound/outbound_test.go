@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/scripts/testtier"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestCheckAddress(t *testing.T) {
@@ -47,18 +46,18 @@ func TestCheckURL(t *testing.T) {
 		url, want string
 	}{
 		{Policy{}, "https://issuer.example/keys?a=b", ""},
-		{Policy{}, "issuer.example", "@begins-with"},
-		{Policy{}, "javascript://a/%0Aalert(1)", "@begins-with"},
-		{Policy{}, "https://ann:hunter2@issuer.example", "@user-name-or-password"},
+		{Policy{}, "issuer.example", "begins with https://"},
+		{Policy{}, "javascript://a/%0Aalert(1)", "begins with https://"},
+		{Policy{}, "https://ann:hunter2@issuer.example", "user name or password"},
 		{Policy{}, "https://LOCALHOST:1", "allow_loopback"},
 		{Policy{Loopback: true}, "https://[::1]:1", ""},
-		{Policy{Loopback: true}, "http://127.0.0.1:1", "@development-node"},
+		{Policy{Loopback: true}, "http://127.0.0.1:1", "development node"},
 		{Policy{Dev: true}, "http://localhost:1", ""},
-		{Policy{Dev: true}, "http://issuer.example", "@development-node"},
+		{Policy{Dev: true}, "http://issuer.example", "development node"},
 		{Policy{Dev: true}, "https://169.254.169.254/", "link-local"},
 	} {
 		err := c.policy.CheckURL(c.url)
-		if (err == nil) != (c.want == "") || err != nil && (!wording.Says(t, err.Error(), c.want) || strings.Contains(err.Error(), "hunter2")) {
+		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hunter2")) {
 			t.Errorf("%s under %+v: %v", c.url, c.policy, err)
 		}
 	}

@@ -3,11 +3,11 @@ package translate
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestUnknownErrorsAreInternal(t *testing.T) {
@@ -26,7 +26,7 @@ func TestUnknownErrorsAreInternal(t *testing.T) {
 	}
 	for _, tr := range translations {
 		err := Error(fmt.Errorf("details: %w", tr.from))
-		if !errors.Is(err, tr.to) || !wording.Says(t, err.Error(), "@details") {
+		if !errors.Is(err, tr.to) || !strings.Contains(err.Error(), "details") {
 			t.Errorf("%v became %v", tr.from, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,8 +16,6 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // dump verifies a raft log file and returns its records, each as {bucket, key, value}.
@@ -124,7 +123,7 @@ func TestAChildMustBeginWithItsParentsKey(t *testing.T) {
 			clear(elements.list[0].key) // still in order
 		}
 	}
-	if _, err := dump(file); err == nil || !wording.Says(t, err.Error(), "@does-not-begin-with-key-parent") {
+	if _, err := dump(file); err == nil || !strings.Contains(err.Error(), "doesn't match its parent") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // load reads one file as for an empty cluster, without a server.
@@ -102,39 +101,39 @@ func TestTextsSurviveExport(t *testing.T) {
 func TestProblemsHaveFileAndLine(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"# nothing":                                     "@no-block-here",
+		"# nothing":                                     "no blocks were found",
 		"\nkey \"a\" {":                                 "f.hcl:2: unclosed",
-		`keys "a" {}`:                                   "@did-you-mean-key",
-		`path "a" {}`:                                   "@these-rules-of-policy",
-		"key \"a\" {\n type = ed25519\n}":               "@a-text-belongs",
-		"key \"a\" {\n\n typ = \"ed25519\"\n}":          "@key-no-setting-typ",
-		`key "a" {}`:                                    "@needs-the-setting-type",
-		`key "a" { type = "p256" }`:                     "@type-must-be-one",
-		`key "a b" { type = "ed25519" }`:                "@name-1-to-128",
-		`key "../a" { type = "ed25519" }`:               "@name-1-to-128",
-		"role \"a\" {}\nrole \"approle/a\" {}":          "@role-a-is",
-		`role "a" { policies = ["p"] }`:                 "@did-you-mean-token-policies",
-		`role "a" { token_ttl = "soon" }`:               "@token-ttl-want",
-		`role "none/a" {}`:                              "@needs-auth-none",
-		`auth "a" { type = "ldap" }`:                    "@type-must-be-approle",
-		`auth_config "approle" {}`:                      "@has-no-auth-config",
-		`auth_config "ci" { oidc_client_secret = "s" }`: "@name-environment-variable-in-oidc-client",
-		`profile "a" {}`:                                "@needs-its-issuer",
-		`profile "a/p" { audience = "api://x" }`:        "@want-a-list",
-		"profile \"a/p\" {\n claims = { forced = { a = 1,\n a = 2 } }\n}": "@in-object-twice",
-		"issuer \"a\" {\n profile \"p\" {}\n}":                            "@issuer-no-block-profile",
-		`{"issuer": {"a": {"outbound": true, "key_type": "rsa-4096"}}}`:   "@key-type-does-not-fit-alg-es256",
-		`application "a" { owner = 007 }`:                                 "@no-leading-zero",
-		`auth_config "ci" { oidc_client_secret_env = "s3cr~t" }`:          "@secret-itself-belongs-in-no-file",
-		`role "sgt.` + strings.Repeat("A", 43) + `" {}`:                   "@name-of-role-token",
-		`role "ci/a" {}`:                       "@needs-role-type-one-of",
-		`issuer "a" {}`:                        "@issuer-is-missing",
-		`policy "root" { policy = "x" }`:       "@built-in",
-		`policy "a" { policy = file("../x") }`: "@must-stay-below-its-directory",
-		"{\"application\": {\"a\": {\n\"owner\": 1,\n\"owner\": 2}}}":       "@duplicate",
-		`application "a" { owner = "sgt.` + strings.Repeat("A", 43) + `" }`: "@holds-token-or-private-key",
+		`keys "a" {}`:                                   `Did you mean "key"`,
+		`path "a" {}`:                                   "f.hcl:1: this file contains policy rules",
+		"key \"a\" {\n type = ed25519\n}":               "f.hcl:2: variables aren't supported; put strings in",
+		"key \"a\" {\n\n typ = \"ed25519\"\n}":          `f.hcl:3: key "a" has no setting typ; did you mean type?`,
+		`key "a" {}`:                                    "needs the setting type",
+		`key "a" { type = "p256" }`:                     "type must be one of",
+		`key "a b" { type = "ed25519" }`:                "a name must be 1 to 128",
+		`key "../a" { type = "ed25519" }`:               "a name must be 1 to 128",
+		"role \"a\" {}\nrole \"approle/a\" {}":          `f.hcl:2: role "a" is already defined`,
+		`role "a" { policies = ["p"] }`:                 "did you mean token_policies?",
+		`role "a" { token_ttl = "soon" }`:               "f.hcl:1: token_ttl: want",
+		`role "none/a" {}`:                              `needs auth "none"`,
+		`auth "a" { type = "ldap" }`:                    "type must be approle",
+		`auth_config "approle" {}`:                      "has no auth_config",
+		`auth_config "ci" { oidc_client_secret = "s" }`: "name an environment variable in oidc_client_secret_env",
+		`profile "a" {}`:                                "must include its issuer",
+		`profile "a/p" { audience = "api://x" }`:        "must be a list",
+		"profile \"a/p\" {\n claims = { forced = { a = 1,\n a = 2 } }\n}": `f.hcl:3: "a" appears twice in this object`,
+		"issuer \"a\" {\n profile \"p\" {}\n}":                            `f.hcl:2: issuer "a" can't contain a profile block`,
+		`{"issuer": {"a": {"outbound": true, "key_type": "rsa-4096"}}}`:   "key_type doesn't match the algorithm ES256",
+		`application "a" { owner = 007 }`:                                 "can't have a leading zero",
+		`auth_config "ci" { oidc_client_secret_env = "s3cr~t" }`:          "the secret itself in the file",
+		`role "sgt.` + strings.Repeat("A", 43) + `" {}`:                   "the name of this role is a token",
+		`role "ci/a" {}`:                       "needs the setting role_type, which is one of jwt, oidc",
+		`issuer "a" {}`:                        "issuer is missing",
+		`policy "root" { policy = "x" }`:       "built in",
+		`policy "a" { policy = file("../x") }`: "must stay below its directory",
+		"{\"application\": {\"a\": {\n\"owner\": 1,\n\"owner\": 2}}}":       "f.hcl:3: duplicate",
+		`application "a" { owner = "sgt.` + strings.Repeat("A", 43) + `" }`: "contains a token or a private key",
 	} {
-		if _, err := load(t, text); err == nil || !wording.Says(t, err.Error(), want) || !cli.IsUsage(err) {
+		if _, err := load(t, text); err == nil || !strings.Contains(err.Error(), want) || !cli.IsUsage(err) {
 			t.Errorf("%s\ngot %v, want %s", text, err, want)
 		}
 	}
@@ -169,7 +168,7 @@ func TestJSONAfterOtherText(t *testing.T) {
 	t.Parallel()
 	r := &reader{}
 	r.parse("f.json", []byte("roles\n{}"))
-	if err := r.err(); err == nil || !wording.Says(t, err.Error(), "@must-begin-with") {
+	if err := r.err(); err == nil || !strings.Contains(err.Error(), "must begin with {") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -186,16 +185,16 @@ func TestProblemsOfLargeFiles(t *testing.T) {
 		text, want string
 		count      int
 	}{
-		{native.String() + `application "a7" {}`, "@application-a7-is", 1},
-		{native.String() + `path "a" {}`, "@unsupported-block-type", 1},
+		{native.String() + `application "a7" {}`, `f.hcl:4001: application "a7" is already defined`, 1},
+		{native.String() + `path "a" {}`, "f.hcl:4001: unsupported block type", 1},
 		{native.String() + `application "b" {`, "f.hcl:4001: unclosed", 1},
-		{`{"application": {` + json.String() + `"b": {"onwer": 1.10}}}`, "@application-b-no-setting-onwer", 1},
+		{`{"application": {` + json.String() + `"b": {"onwer": 1.10}}}`, `f.hcl:4001: application "b" has no setting onwer`, 1},
 		{`{"applications": {` + json.String() + `"b": {}}}`, "f.hcl:1: extraneous", 1},
-		{strings.ReplaceAll(native.String(), "}", "onwer = 1\n}") + "unread {", "@application-a0-no-setting-onwer", shownProblems + 1},
-		{strings.ReplaceAll(native.String(), "application", "app"), "@and-at-least", shownProblems + 1},
+		{strings.ReplaceAll(native.String(), "}", "onwer = 1\n}") + "unread {", `f.hcl:2: application "a0" has no setting onwer`, shownProblems + 1},
+		{strings.ReplaceAll(native.String(), "application", "app"), "and at least ", shownProblems + 1},
 	} {
 		_, err := load(t, tt.text)
-		if list, _ := err.(cli.ErrorList); len(list) != tt.count || !wording.Says(t, err.Error(), tt.want) {
+		if list, _ := err.(cli.ErrorList); len(list) != tt.count || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("got %v, want %s", err, tt.want)
 		}
 	}
@@ -206,14 +205,14 @@ func TestLimitsAreReportedOnceWithFileAndLine(t *testing.T) {
 	const ten = "[for a in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9] : "
 	loops := strings.Repeat(ten, 9) + "1" + strings.Repeat("]", 9)
 	for value, want := range map[string]string{
-		strings.Repeat("[", 30000): "@limit-exceeded-brackets-and-templates-nested",
-		"1e999999999":              "@limit-exceeded-number-more-than-1000-digits",
-		loops:                      "@limit-exceeded-expressions-produce-more",
-		`true ? "a" : ` + loops:    "@limit-exceeded-expressions-produce-more",
-		"[" + strings.Repeat(`file("f.hcl"), `, 1200) + "]": "@limit-exceeded-expressions-produce-more",
+		strings.Repeat("[", 30000): "f.hcl:2: limit exceeded: brackets and templates are nested more than 64 levels deep",
+		"1e999999999":              "f.hcl:2: limit exceeded: a number has more than 1000 digits, or an exponent above 999",
+		loops:                      "f.hcl:2: limit exceeded: expressions produce more than 16 MiB",
+		`true ? "a" : ` + loops:    "f.hcl:2: limit exceeded: expressions produce more than 16 MiB",
+		"[" + strings.Repeat(`file("f.hcl"), `, 1200) + "]": "f.hcl:2: limit exceeded: expressions produce more than 16 MiB",
 	} {
 		_, err := load(t, "application \"a\" {\n owner = "+value+"\n}\napplication \"b\" { owner = -1 }\n")
-		if list, _ := err.(cli.ErrorList); len(list) != 1 || !wording.Says(t, err.Error(), want) || !cli.IsUsage(err) {
+		if list, _ := err.(cli.ErrorList); len(list) != 1 || !strings.Contains(err.Error(), want) || !cli.IsUsage(err) {
 			t.Errorf("%.60s\ngot %.300v, want %s", value, err, want)
 		}
 	}

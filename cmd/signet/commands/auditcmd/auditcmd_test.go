@@ -16,7 +16,6 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestTimes(t *testing.T) {
@@ -145,24 +144,24 @@ func TestUsageErrors(t *testing.T) {
 	t.Setenv("SIGNET_TOKEN", "test")
 	token := jwtWith(`{"jti":"j1"}`)
 	for line, want := range map[string]string{
-		"search " + token: "@only-flags", "search --jti " + token: "--jti - <", "search --key a --key b": "@more-than-once", "search --key=": "empty",
+		"search " + token: "only flags", "search --jti " + token: "--jti - <", "search --key a --key b": "more than once", "search --key=": "empty",
 		"search --key-version 0": "at least 1", "search --hash x": "--value-file", "search --hash=": "--value-file", "search --value-file x": "needs --key",
-		"search --key k --value-file - --jti -": "combined", "search --claim sub": "@needs-its-value", "search --jti doc.go": "@names-a-file",
-		"search -o xml": "csv", "search --until x": "@not-a-time", "report --until 60d": "earlier", "count --every 5": "duration",
-		"search --text a --text=": "empty", "search --exclude jti:" + token + " --exclude who:a": "@command-line", "search --seq 1": "one --node",
+		"search --key k --value-file - --jti -": "combined", "search --claim sub": "needs its value", "search --jti doc.go": "names a file",
+		"search -o xml": "csv", "search --until x": "not a time", "report --until 60d": "earlier", "count --every 5": "duration",
+		"search --text a --text=": "empty", "search --exclude jti:" + token + " --exclude who:a": "command line", "search --seq 1": "one --node",
 		"search --node a --seq 0": "range", "search --node a --seq 5-4": "range",
-		"search --text " + strings.Repeat("x", 100_000): "@at-most-512-bytes", "search" + strings.Repeat(" --text a", 65): "8 for --text",
-		"search --node " + strings.Repeat("a,", 65): "@at-most-64", "search --issuer acme": "use --key", "tail --user=ci": "use --who",
+		"search --text " + strings.Repeat("x", 100_000): "at most 512 bytes", "search" + strings.Repeat(" --text a", 65): "8 for --text",
+		"search --node " + strings.Repeat("a,", 65): "at most 64", "search --issuer acme": "use --key", "tail --user=ci": "use --who",
 		"search --descendants": "needs --accessor", "tail -f --accessor a --descendants": "--follow",
 		"history policy": "kind and name", "history key web": "KIND must be",
 		"history policy sgt." + strings.Repeat("a", 43): "not a token",
-		"report --user ci": "@use-audit-count-who", "search --colour": "@unknown-flag", "count --by " + strings.Repeat("x", 513): "@at-most-512",
+		"report --user ci": "use signet audit count --who", "search --colour": "unknown flag", "count --by " + strings.Repeat("x", 513): "at most 512",
 		"count --node=": "empty", "tail -n 10001": "0 to 10000", "tail -f --until 1h": "combined",
 	} {
 		var out bytes.Buffer
 		c := &cli.Env{Stdout: &out, Stderr: &out}
 		code := c.Execute(cli.Group("audit", "", Commands(c)...), strings.Fields(line))
-		if code != cli.ExitUsage || !wording.Says(t, out.String(), want) || strings.Contains(out.String(), token) {
+		if code != cli.ExitUsage || !strings.Contains(out.String(), want) || strings.Contains(out.String(), token) {
 			t.Errorf("%s: exit code %d\n%s", line, code, &out)
 		}
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // numbered returns records with the seqs 1, 2 and so on. A chunk belongs to the first.
@@ -60,17 +59,17 @@ func TestProveChoosesTheRecord(t *testing.T) {
 func TestReceiptInWords(t *testing.T) {
 	t.Parallel()
 	for line, wants := range map[string][]string{
-		`{"type":"chunk","chunk":2,"hashes":[{"index":100,"jti":"j"},{"index":101,"code":"bad_request"}]}`: {"@part-2-of-a-batch", "item 100 jti j", "item 101 refused: bad_request"},
+		`{"type":"chunk","chunk":2,"hashes":[{"index":100,"jti":"j"},{"index":101,"code":"bad_request"}]}`: {"part 2 of a batch", "item 100 jti j", "item 101 refused: bad_request"},
 		`{"operation":"jwt/verify","outcome":"ok","fields":{"reason":"expired"}}`:                          {"outcome rejected: expired"},
-		`{"type":"intent","display_name":"a\u001b[2J"}`:                                                    {"@outcome-not-in-this-record", `who "a\x1b[2J"`},
-		`{"outcome":"refused","code":"permission_denied"}`:                                                 {"@outcome-refused-permission-denied", "@would-not-show"},
+		`{"type":"intent","display_name":"a\u001b[2J"}`:                                                    {"outcome not in this record", `who "a\x1b[2J"`},
+		`{"outcome":"refused","code":"permission_denied"}`:                                                 {"outcome refused, permission_denied", "would not show"},
 	} {
 		var out strings.Builder
 		record, err := fieldsOf(wire.AuditRecord{Line: line})
 		rows := describeReceipt(&auditproof.Receipt{Hashed: auditproof.HashedReadBack}, record)
 		_ = cli.Columns(rows...)(&out)
 		for _, want := range wants {
-			if !wording.Says(t, strings.Join(strings.Fields(out.String()), " "), want) {
+			if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 				t.Errorf("want %q: %v\n%s", want, err, &out)
 			}
 		}
@@ -86,7 +85,7 @@ func TestClusterCheckpointsAgainstTheTrustFile(t *testing.T) {
 		quorum   string
 		compared int64
 		err      error
-	}{"@whole-up-to-seq-9": {"none", 9, nil}, "@lacks-the-cosignatures": {"w", 9, cli.ErrIncomplete}, "@not-the-one": {"none", 8, cli.ErrVerdict}} {
+	}{"whole up to seq 9": {"none", 9, nil}, "lacks the cosignatures": {"w", 9, cli.ErrIncomplete}, "not the one that": {"none", 8, cli.ErrVerdict}} {
 		l := new(verdict.Log)
 		l.Origin, l.State, l.Size, l.Done, l.Compared = "o", wire.AuditTreeActive, 9, true, &wire.AuditSeqs{From: 1, To: 9}
 		signed, _ := auditproof.SignCheckpoint(&l.AuditTree, key)
@@ -99,7 +98,7 @@ func TestClusterCheckpointsAgainstTheTrustFile(t *testing.T) {
 		r := &verdict.Report{Logs: []*verdict.Log{l}}
 		r.Judge(verdict.Options{}, true)
 		var out strings.Builder
-		if _ = r.Print(&out); r.Err() != c.err || !wording.Says(t, out.String(), want) {
+		if _ = r.Print(&out); r.Err() != c.err || !strings.Contains(out.String(), want) {
 			t.Errorf("got %v, want %v and %q\n%s", r.Err(), c.err, want, &out)
 		}
 	}
@@ -125,13 +124,13 @@ func TestClusterVerdicts(t *testing.T) {
 		logs []*verdict.Log
 		err  error
 	}{
-		"@not-compared-it-is-sealed": {[]*verdict.Log{log("a", "", active, wire.AuditNodeSealed)}, cli.ErrIncomplete},
-		"@not-compared-it-is-silent": {[]*verdict.Log{log("a", "", active, wire.AuditNodeSilent, wire.AuditChanged)}, cli.ErrIncomplete},
-		"@not-compared-disk-error":   {[]*verdict.Log{failed}, cli.ErrIncomplete},
-		"@no-records-to-compare":     {[]*verdict.Log{pruned}, nil},
-		"@it-was-removed":            {[]*verdict.Log{log("a", "", wire.AuditTreeRemoved, wire.AuditNodeRemoved)}, nil},
-		"@put-tree-a-back":           {[]*verdict.Log{log("a", "", ended, gone, wire.AuditCut), log("b", "a", active, "")}, cli.ErrVerdict},
-		"@no-longer-has-the-directory": {[]*verdict.Log{
+		"not compared: it is sealed": {[]*verdict.Log{log("a", "", active, wire.AuditNodeSealed)}, cli.ErrIncomplete},
+		"not compared: it is silent": {[]*verdict.Log{log("a", "", active, wire.AuditNodeSilent, wire.AuditChanged)}, cli.ErrIncomplete},
+		"not compared: disk error":   {[]*verdict.Log{failed}, cli.ErrIncomplete},
+		"no records to compare":      {[]*verdict.Log{pruned}, nil},
+		"it was removed":             {[]*verdict.Log{log("a", "", wire.AuditTreeRemoved, wire.AuditNodeRemoved)}, nil},
+		"put tree/a back":            {[]*verdict.Log{log("a", "", ended, gone, wire.AuditCut), log("b", "a", active, "")}, cli.ErrVerdict},
+		"no longer has the directory": {[]*verdict.Log{
 			log("a", "", ended, gone, wire.AuditCut), log("b", "a", ended, gone, wire.AuditReplaced), log("c", "b", active, ""),
 		}, nil},
 	} {
@@ -139,7 +138,7 @@ func TestClusterVerdicts(t *testing.T) {
 		findLostTrees(r.Logs)
 		r.Judge(verdict.Options{AcceptAcknowledged: true}, true)
 		var out strings.Builder
-		if _ = r.Print(&out); r.Err() != c.err || r.Valid != (c.err == nil) || r.Logs[0].Verdict == verdict.Whole || !wording.Says(t, out.String(), want) {
+		if _ = r.Print(&out); r.Err() != c.err || r.Valid != (c.err == nil) || r.Logs[0].Verdict == verdict.Whole || !strings.Contains(out.String(), want) {
 			t.Errorf("got %v, want %v and %q\n%s", r.Err(), c.err, want, &out)
 		}
 	}

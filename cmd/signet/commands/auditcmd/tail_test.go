@@ -6,13 +6,13 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestFollowingKeepsItsPlaceBehindAProxy(t *testing.T) {
@@ -42,7 +42,7 @@ func TestFollowingKeepsItsPlaceBehindAProxy(t *testing.T) {
 	}
 	var out bytes.Buffer
 	r := &run{Env: &cli.Env{Stdout: &out, Stderr: &out}, sys: cl.Sys()}
-	if err := r.follow(ctx, &recordPrinter{run: r}, searched{}); err != nil || !wording.Says(t, out.String(), "@following-again") {
+	if err := r.follow(ctx, &recordPrinter{run: r}, searched{}); err != nil || !strings.Contains(out.String(), "following again") {
 		t.Errorf("%v\n%s", err, &out)
 	}
 }

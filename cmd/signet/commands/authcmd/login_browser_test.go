@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func visit(c *callback, target string) *httptest.ResponseRecorder {
@@ -30,7 +29,7 @@ func TestCallbackEscapesProviderErrors(t *testing.T) {
 	if policy := page.Header().Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none'") {
 		t.Errorf("the policy: %q", policy)
 	}
-	if result := <-c.done; result.err == nil || !wording.Says(t, result.err.Error(), "@the-provider-refused") {
+	if result := <-c.done; result.err == nil || !strings.Contains(result.err.Error(), "the identity provider denied") {
 		t.Errorf("the result: %v", result.err)
 	}
 }

@@ -17,8 +17,6 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"golang.org/x/crypto/ssh"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // Every supported encoding of a private key yields the same key.
@@ -81,10 +79,10 @@ func TestFormsOfPrivateKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		for content, want := range map[string]string{
-			string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public})): "@a-public-key", string(public): "@a-public-key", string(publicJWK): "@a-public-key",
-			strings.Replace(text, "\nM", "\nN", 1): "damaged", text + text: "@more-than-one", `{"kty":"oct","k":"AAAA"}`: "@symmetric", "PuTTY-User-Key-File-3: x": "PuTTY", "a\x00b": "@binary",
+			string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public})): "a public key", string(public): "a public key", string(publicJWK): "a public key",
+			strings.Replace(text, "\nM", "\nN", 1): "damaged", text + text: "more than one", `{"kty":"oct","k":"AAAA"}`: "symmetric", "PuTTY-User-Key-File-3: x": "PuTTY", "a\x00b": "binary",
 		} {
-			if _, err := parsePrivateKey([]byte(content)); err == nil || !wording.Says(t, err.Error(), want) {
+			if _, err := parsePrivateKey([]byte(content)); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v, want %q", name, err, want)
 			}
 		}
@@ -134,11 +132,11 @@ func TestFormsOfSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	for content, want := range map[string]string{
-		"-----BEGIN PRIVATE KEY-----\ncanary\n": "@this-is-pem", "JWT_SECRET=canary-0123456789\n": "@around-the-secret", `"canary-0123456789"`: "@around-the-secret",
-		"canary-0123456789 \n": "@around-the-secret", "canary\ncanary\n": "@more-than-one-line", string(other): "@not-a-symmetric-key",
-		`{"keys":[` + string(jwk) + "," + string(jwk) + `]}`: "@several-jwks", `{"canary":1}`: "@does-not-parse",
+		"-----BEGIN PRIVATE KEY-----\ncanary\n": "this is PEM", "JWT_SECRET=canary-0123456789\n": "around the secret", `"canary-0123456789"`: "around the secret",
+		"canary-0123456789 \n": "around the secret", "canary\ncanary\n": "more than one line", string(other): "not a symmetric key",
+		`{"keys":[` + string(jwk) + "," + string(jwk) + `]}`: "several JWKs", `{"canary":1}`: "is malformed",
 	} {
-		if _, _, err := parseSecret([]byte(content)); err == nil || !wording.Says(t, err.Error(), want) || strings.Contains(err.Error(), "canary") {
+		if _, _, err := parseSecret([]byte(content)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "canary") {
 			t.Errorf("%q: %v, want %q", content, err, want)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/mldsakey"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestMLDSAKeyFiles(t *testing.T) {
@@ -31,23 +30,23 @@ func TestMLDSAKeyFiles(t *testing.T) {
 		}
 	}
 	for content, want := range map[string]string{
-		string(noSeed):                                    "@without-its-seed",
-		asPEM(noSeed):                                     "@without-its-seed",
-		asPEM(seedOnly) + asPEM(seedOnly):                 "@more-than-one-private-key",
-		string(spki.SPKI()):                               "@a-public-key",
-		strings.Replace(jwk, `"priv"`, `"x"`, 1):          "@jwk-public-key",
-		strings.Replace(jwk, priv, priv+"AAAA", 1):        "@not-seed-of-32-bytes",
-		strings.Replace(jwk, "ML-DSA-44", "ML-DSA", 1):    "@must-be-ml-dsa-44",
-		strings.Replace(jwk, "ML-DSA-44", "ML-DSA-65", 1): "@not-ml-dsa-65-public-key",
+		string(noSeed):                                    "without its seed",
+		asPEM(noSeed):                                     "without its seed",
+		asPEM(seedOnly) + asPEM(seedOnly):                 "more than one private key",
+		string(spki.SPKI()):                               "a public key",
+		strings.Replace(jwk, `"priv"`, `"x"`, 1):          "the JWK is a public key",
+		strings.Replace(jwk, priv, priv+"AAAA", 1):        "not a 32-byte seed",
+		strings.Replace(jwk, "ML-DSA-44", "ML-DSA", 1):    "must be ML-DSA-44",
+		strings.Replace(jwk, "ML-DSA-44", "ML-DSA-65", 1): "not an ML-DSA-65 public key",
 	} {
-		if _, err := parsePrivateKey([]byte(content)); err == nil || !wording.Says(t, err.Error(), want) || strings.Contains(err.Error(), priv) {
+		if _, err := parsePrivateKey([]byte(content)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), priv) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
 	if kid := parseKID([]byte(jwk)); kid != "k1" {
 		t.Errorf("kid %q", kid)
 	}
-	if _, _, err := parseSecret([]byte(jwk)); err == nil || !wording.Says(t, err.Error(), "@not-a-symmetric-key") {
+	if _, _, err := parseSecret([]byte(jwk)); err == nil || !strings.Contains(err.Error(), "not a symmetric key") {
 		t.Errorf("as a secret: %v", err)
 	}
 }

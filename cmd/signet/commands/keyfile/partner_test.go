@@ -14,8 +14,6 @@ import (
 	"testing"
 
 	"github.com/go-jose/go-jose/v4"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // partnerKey is a P-256 key in the forms that tests put into files.
@@ -106,27 +104,27 @@ func TestPartnerKeysThatAreRefused(t *testing.T) {
 	t.Parallel()
 	k, other := newPartnerKey(t, 1, nil), newPartnerKey(t, 2, nil)
 	for content, want := range map[string]string{
-		k.pem + other.certPEM:             "@belongs-to-another-key",
-		k.pem + k.certPEM + other.certPEM: "@not-part-of-keys-chain",
-		k.pem + k.certPEM[:200]:           "@certificate-in-file-damaged",
-		k.certPEM:                         "@no-private-key",
-		serviceAccount(k.pem)[:150]:       "@not-valid-json",
-		serviceAccount(""):                "@must-have-private-key",
-		k.point:                           "@but-not-its-private-key",
-		k.point + "\n" + other.raw:        "@but-not-its-private-key",
-		k.raw + "\n" + other.raw:          "@told-for-sure",
-		"SESSION=" + k.raw + "\nPORT=80":  "@told-for-sure",
-		k.raw[1:]:                         "@no-private-key",
-		`{"kty":"OKP","crv":"Ed25519","x":"` + k.raw + `"}`:                  "@is-a-public-key",
-		strings.Join([]string{k.point, k.raw, other.point, other.raw}, "\n"): "@more-than-one",
-		"": "@no-private-key",
+		k.pem + other.certPEM:             "belongs to another key",
+		k.pem + k.certPEM + other.certPEM: "not part of the key's chain",
+		k.pem + k.certPEM[:200]:           "is damaged",
+		k.certPEM:                         "no private key",
+		serviceAccount(k.pem)[:150]:       "not valid JSON",
+		serviceAccount(""):                "must have private_key",
+		k.point:                           "but not its private key",
+		k.point + "\n" + other.raw:        "but not its private key",
+		k.raw + "\n" + other.raw:          "can't identify",
+		"SESSION=" + k.raw + "\nPORT=80":  "can't identify",
+		k.raw[1:]:                         "no private key",
+		`{"kty":"OKP","crv":"Ed25519","x":"` + k.raw + `"}`:                  "is a public key",
+		strings.Join([]string{k.point, k.raw, other.point, other.raw}, "\n"): "more than one",
+		"": "no private key",
 	} {
-		if _, _, err := parsePartnerKey([]byte(content)); err == nil || !wording.Says(t, err.Error(), want) {
+		if _, _, err := parsePartnerKey([]byte(content)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", content, err, want)
 		}
 	}
-	for content, want := range map[string]string{k.raw: "@no-private-key", serviceAccount(k.pem): "@google-service-account"} {
-		if _, err := parsePrivateKey([]byte(content)); err == nil || !wording.Says(t, err.Error(), want) {
+	for content, want := range map[string]string{k.raw: "no private key", serviceAccount(k.pem): "Google service account"} {
+		if _, err := parsePrivateKey([]byte(content)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("without an outbound issuer: %v, want %q", err, want)
 		}
 	}

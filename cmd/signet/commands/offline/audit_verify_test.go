@@ -19,11 +19,10 @@ import (
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // auditCase changes a directory. Each line of want is a pattern for the output, or after "!" one that
-// must not be in it. A line that starts with "@" is a key in testdata/wording.txt.
+// must not be in it.
 type auditCase struct {
 	change func(*auditDir)
 	err    error
@@ -44,11 +43,7 @@ func runAuditCases(t *testing.T, cases map[string]auditCase) {
 			}
 			for line := range strings.SplitSeq(c.want, "\n") {
 				pattern, not := strings.CutPrefix(line, "!")
-				if strings.HasPrefix(line, "@") {
-					if !wording.Says(t, out, line) {
-						t.Errorf("want %s", line)
-					}
-				} else if regexp.MustCompile("(?m)"+pattern).MatchString(out) == not {
+				if regexp.MustCompile("(?m)"+pattern).MatchString(out) == not {
 					t.Errorf("want %s", line)
 				}
 			}
@@ -107,23 +102,23 @@ func TestVerifyDirectory(t *testing.T) {
 		d.Trust = must(auditproof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s\nquorum w", d.keys.Logs[0].Key, witness.Verifier())))
 	}
 	runAuditCases(t, map[string]auditCase{
-		"untouched":     {func(*auditDir) {}, nil, whole + "\n^records +900, seq 1 to 900\n@not-covered-seqs-891-900-after-checkpoint"},
-		"without trust": {func(d *auditDir) { forgePruning(d); d.Trust = nil }, nil, "^tree +not checked against a key\n@warning-without-trust\n!whole|result"},
+		"untouched":     {func(*auditDir) {}, nil, whole + "\n^records +900, seq 1 to 900\nnot covered seqs 891-900: after the checkpoint"},
+		"without trust": {func(d *auditDir) { forgePruning(d); d.Trust = nil }, nil, "^tree +not checked against a key\nwarning: without --trust\n!whole|result"},
 		"no tiles":      {func(d *auditDir) { d.remove("tree/a/tile") }, nil, whole},
 		"adopted, read back": {func(d *auditDir) {
 			d.a.Adopted, d.a.ReadBack = 10, []wire.AuditSeqs{{From: 20, To: 25}}
 			d.publish(d.a)
 		}, nil, "adopted +seqs 1-10\nread back +seqs 20-25"},
 
-		"cut end":            {func(d *auditDir) { d.replace(881, 900) }, negative, "@seqs-881-890-cut-off\n@copy-audit-log-and-newest-segments"},
+		"cut end":            {func(d *auditDir) { d.replace(881, 900) }, negative, "seqs 881-890: cut off\ncopy audit.log and the newest segments again"},
 		"last leaf removed":  {func(d *auditDir) { d.replace(890, 890) }, negative, "seq 890: removed\n!^missing"},
 		"removed before end": {func(d *auditDir) { d.replace(889, 900, signature(890)) }, negative, "seq 889: removed\n!cut off"},
-		"one removed":        {func(d *auditDir) { d.replace(400, 400) }, negative, "^records +899,\n@result-failed-for-node-n1\n@when-something-is-found"},
+		"one removed":        {func(d *auditDir) { d.replace(400, 400) }, negative, "^records +899,\n^result: FAILED for node n1$\nWhen something is found"},
 		"segment removed":    {func(d *auditDir) { d.remove(closed) }, negative, "seqs 301-600: removed"},
 		"gzip cut":           {func(d *auditDir) { d.check(os.Truncate(d.path(zipped), 500)) }, negative, "^damaged .*gz\n-300: removed"},
 		"line before all":    {func(d *auditDir) { d.replace(1, 1, "x", signature(1)) }, negative, "^damaged .*line 1 "},
-		"line before active": {func(d *auditDir) { d.replace(601, 601, "x", signature(601)) }, negative, "@damaged-audit-log-line-1"},
-		"bad uncovered line": {func(d *auditDir) { d.replace(895, 895, signature(895)+"x") }, negative, "@damaged-expected-seq-895"},
+		"line before active": {func(d *auditDir) { d.replace(601, 601, "x", signature(601)) }, negative, "^damaged .*audit.log.*line 1[ ]"},
+		"bad uncovered line": {func(d *auditDir) { d.replace(895, 895, signature(895)+"x") }, negative, "^damaged .*expected seq 895"},
 		"uncovered gap":      {func(d *auditDir) { d.replace(895, 895) }, negative, "^missing +seq 895"},
 		"forged twin": {func(d *auditDir) {
 			d.replace(100, 100, forged(100))
@@ -135,7 +130,7 @@ func TestVerifyDirectory(t *testing.T) {
 			d.replace(400, 400, forged(400))
 			d.lines[400] = forged(400)
 			d.writeTiles("a", 1, 890)
-		}, negative, "@seqs-351-at-least-one-record-changed\n@not-all-were-copied"},
+		}, negative, "seqs 351-\\d+: at least one record was changed\nweren't all copied"},
 
 		"pruned":              {(*auditDir).prune, nil, whole + "\n^  pruned +up to seq 300"},
 		"pruned, and more":    {func(d *auditDir) { d.prune(); d.remove(closed) }, negative, "seqs 301-600: removed"},
@@ -151,29 +146,29 @@ func TestVerifyDirectory(t *testing.T) {
 			b.Pruned = 300
 			d.publish(b)
 			d.remove(zipped)
-		}, nil, whole + "\n@whole-up-to-seq-900"},
+		}, nil, whole + "\nwhole up to seq 900"},
 
-		"no tree":       {func(d *auditDir) { d.remove("tree") }, negative, "@has-no-hash-tree"},
-		"no statement":  {func(d *auditDir) { d.remove("tree/a/statement") }, negative, "@tree-a-lacks-its-file"},
-		"no checkpoint": {func(d *auditDir) { d.write("tree/a/checkpoint", nil) }, negative, "@empty-or-damaged"},
-		"renamed tree":  {func(d *auditDir) { d.check(os.Rename(d.path("tree/a"), d.path("tree/z"))) }, negative, "@belongs-to-another-tree"},
+		"no tree":       {func(d *auditDir) { d.remove("tree") }, negative, "has no hash tree"},
+		"no statement":  {func(d *auditDir) { d.remove("tree/a/statement") }, negative, "tree/a lacks its file"},
+		"no checkpoint": {func(d *auditDir) { d.write("tree/a/checkpoint", nil) }, negative, "empty or damaged"},
+		"renamed tree":  {func(d *auditDir) { d.check(os.Rename(d.path("tree/a"), d.path("tree/z"))) }, negative, "belongs to another tree"},
 		"changed statement": {func(d *auditDir) {
 			d.write("tree/a/statement", []string{strings.Replace(strings.TrimSpace(string(must(os.ReadFile(d.path("tree/a/statement"))))), `"size"`, `"pruned":300,"size"`, 1)})
 		}, negative, "invalid signature"},
-		"old trust file":       {func(d *auditDir) { old := d.Trust; d.grow("n1", "b", 891, 900); d.Trust = old }, negative, "@tree-b-no-key-audit-trust"},
-		"earlier tree removed": {func(d *auditDir) { d.grow("n1", "b", 891, 900); d.remove("tree/a") }, negative, "@seqs-1-890-came-before-tree\n!whole"},
+		"old trust file":       {func(d *auditDir) { old := d.Trust; d.grow("n1", "b", 891, 900); d.Trust = old }, negative, "tree/b: .*no key.*signet audit trust"},
+		"earlier tree removed": {func(d *auditDir) { d.grow("n1", "b", 891, 900); d.remove("tree/a") }, negative, "seqs 1-890 came before this tree\n!whole"},
 		"old backup": {func(d *auditDir) {
 			d.grow("n1", "b", 891, 900)
 			d.grow("n2", "x", 1, 5)
 			d.remove("tree/b")
 			d.remove("tree/x")
-		}, nil, "@another-tree-of-node-n1-b\n!n2/x|not checked: .*n1/a"},
-		"newer checkpoint": {func(d *auditDir) { d.check(d.store("a").WriteNote("checkpoint", checkpointOf(d.at(895)))) }, nil, "@whole-up-to-seq-895"},
+		}, nil, "another audit log of this node.*n1/b\n!n2/x|not checked: .*n1/a"},
+		"newer checkpoint": {func(d *auditDir) { d.check(d.store("a").WriteNote("checkpoint", checkpointOf(d.at(895)))) }, nil, "whole up to seq 895"},
 		"checkpoint of another history": {func(d *auditDir) {
 			d.lines[5] = forged(5)
 			d.check(d.store("a").WriteNote("checkpoint", checkpointOf(d.at(890))))
-		}, negative, "@two-different-histories"},
-		"no quorum": {demandWitness, negative, "@lacks-the-cosignatures\n!whole"},
+		}, negative, "two different histories"},
+		"no quorum": {demandWitness, negative, "lacks the cosignatures\n!whole"},
 		"cosigned": {func(d *auditDir) {
 			demandWitness(d)
 			key, _ := keyOf(d.a)
@@ -181,22 +176,22 @@ func TestVerifyDirectory(t *testing.T) {
 			d.check(d.store("a").WriteNote("checkpoint", must(note.Sign(&note.Note{Text: text + "\n"}, key, witness))))
 		}, nil, whole + "\ncosigned +up to seq 880 by w.example"},
 
-		"missing":        {(*auditDir).loseSegment, negative, "finding 1 +seqs 301-600: missing.*still so\n!problem\n@name-them-after-the-directory"},
+		"missing":        {(*auditDir).loseSegment, negative, "finding 1 +seqs 301-600: missing.*still so\n!problem\nas arguments after the directory"},
 		"partly in copy": {func(d *auditDir) { d.loseSegment(); d.addCopy("audit.log.1", d.lines[200:500]) }, negative, "problem +seqs 500-600: missing"},
 		"in copies": {func(d *auditDir) {
 			d.loseSegment()
 			d.addCopy("audit.log.1", d.lines[400:650])
 			d.addCopy("audit.log.2.gz", d.lines[200:450])
-		}, nil, whole + "\n@finding-1-these-files-records"},
+		}, nil, whole + "\nfinding 1 .*these files have the records"},
 		"changed in copy": {func(d *auditDir) {
 			d.loseSegment()
 			d.addCopy("audit.log.1", slices.Concat(d.lines[301:400], []string{forged(400)}, d.lines[401:601]))
 		}, negative, "problem +seq 400: changed"},
-		"true copy":               {func(d *auditDir) { d.replace(400, 400, forged(400)); d.addCopy("true", []string{signature(400)}) }, negative, "@conflict-first-does-not-match\n^damaged \n!corrupt"},
+		"true copy":               {func(d *auditDir) { d.replace(400, 400, forged(400)); d.addCopy("true", []string{signature(400)}) }, negative, "^conflict .*first does not match\n^damaged \n!corrupt"},
 		"a copy hides no removal": {func(d *auditDir) { d.replace(400, 400); d.addCopy("all", d.lines[1:]) }, negative, "seq 400: removed\n!problem.*\\n.*problem"},
 
 		"finding":      {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, ""); d.AcceptAcknowledged = true }, negative, "finding 1 +seq 5: changed.*not acknowledged\n!whole"},
-		"acknowledged": {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, "a test") }, negative, "@acknowledged-by-alice-at-test\n@add-accept-acknowledged"},
+		"acknowledged": {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, "a test") }, negative, "acknowledged by alice at .*: a test\nadd --accept-acknowledged"},
 		"accepted": {func(d *auditDir) {
 			d.replace(5, 5)
 			d.find(wire.AuditRemoved, 5, 5, "a test")
@@ -207,7 +202,7 @@ func TestVerifyDirectory(t *testing.T) {
 			d.find(wire.AuditRemoved, 5, 5, "a test")
 			d.AcceptAcknowledged = true
 		}, negative, "seqs 5-6: removed"},
-		"ended": {func(d *auditDir) { d.cutAndGoOn(); d.AcceptAcknowledged = true }, nil, `/a \(ended\)` + "\n!not all were copied\n@result-passed-apart\n@not-covered-seqs-801-804\n@whole-up-to-seq-900-apart"},
+		"ended": {func(d *auditDir) { d.cutAndGoOn(); d.AcceptAcknowledged = true }, nil, `/a \(ended\)` + "\n!not all were copied\n^result: passed, apart from\nnot covered seqs 801-804\nwhole up to seq 900, apart from"},
 		"a change before an acknowledged cut": {func(d *auditDir) {
 			d.cutAndGoOn()
 			d.remove("tree/a/tile/0/003")
@@ -221,8 +216,8 @@ func TestVerifyDirectory(t *testing.T) {
 			d.publish(d.a)
 			d.AcceptAcknowledged = true
 		}, negative, "problem +seq 5: changed"},
-		"no predecessor": {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/a") }, negative, "@it-follows-the-tree\n!whole"},
-		"no successor":   {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/b"); d.AcceptAcknowledged = true }, negative, "@one-follows-not"},
+		"no predecessor": {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/a") }, negative, "it follows the tree a\n!whole"},
+		"no successor":   {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/b"); d.AcceptAcknowledged = true }, negative, "the one that follows it is not"},
 	})
 }
 
@@ -235,18 +230,18 @@ func TestVerifyDirectorySince(t *testing.T) {
 	runAuditCases(t, map[string]auditCase{
 		"continued": {func(d *auditDir) {
 			d.save(elsewhere(d, "n1", "z"), d.at(0), d.at(100), d.a, elsewhere(d, "n2", "x"))
-		}, nil, "@continued-from-seq-100-to-seq-890\n@continued-from-seq-890\n!fork"},
-		"older copy":         {func(d *auditDir) { d.save(d.at(895)) }, negative, "@fork-reaches-seq-895"},
-		"another history":    {func(d *auditDir) { d.lines[5] = forged(5); d.save(d.at(100)) }, negative, "@fork-up-to-seq-100-not"},
+		}, nil, "^continued .*from seq 100 to seq 890\n^continued .*from seq 890\n!fork"},
+		"older copy":         {func(d *auditDir) { d.save(d.at(895)) }, negative, "^fork .*reaches seq 895, and this log only seq 890"},
+		"another history":    {func(d *auditDir) { d.lines[5] = forged(5); d.save(d.at(100)) }, negative, "^fork .*up to seq 100 are not"},
 		"same size":          {func(d *auditDir) { d.lines[5] = forged(5); d.save(d.at(890)) }, negative, "^fork "},
-		"later tree is gone": {func(d *auditDir) { d.save(d.a, elsewhere(d, "n1", "b")) }, negative, "@fork-tree-b-tree-not"},
+		"later tree is gone": {func(d *auditDir) { d.save(d.a, elsewhere(d, "n1", "b")) }, negative, "^fork .*tree b: this tree is not in"},
 		"only another tree":  {func(d *auditDir) { d.save(elsewhere(d, "n1", "b")) }, negative, "^fork "},
-		"only another node":  {func(d *auditDir) { d.save(elsewhere(d, "n2", "x")) }, incomplete, "@no-checkpoint-of-this-tree"},
+		"only another node":  {func(d *auditDir) { d.save(elsewhere(d, "n2", "x")) }, incomplete, "no checkpoint of this tree"},
 		"pruned":             {func(d *auditDir) { d.save(d.at(100)); d.prune() }, incomplete, "^pruned +node n1\n!fork"},
-		"no tiles":           {func(d *auditDir) { d.save(d.at(100)); d.remove("tree/a/tile") }, incomplete, "@unknown-tiles-are-missing\n!fork"},
-		"ended":              {func(d *auditDir) { d.save(d.at(850)); d.cutAndGoOn() }, negative, "@where-the-tree-ended\nfinding 1 +seqs 801-890: cut"},
+		"no tiles":           {func(d *auditDir) { d.save(d.at(100)); d.remove("tree/a/tile") }, incomplete, "^unknown .*tiles are missing\n!fork"},
+		"ended":              {func(d *auditDir) { d.save(d.at(850)); d.cutAndGoOn() }, negative, "where the tree ended\nfinding 1 +seqs 801-890: cut"},
 		"damaged file": {func(d *auditDir) {
 			d.Since = must(auditproof.ParseCheckpoints([]byte(strings.Replace(string(checkpointOf(d.at(100))), "\n100\n", "\n101\n", 1))))
-		}, negative, "@invalid-checkpoint-was-changed\n!fork"},
+		}, negative, "^invalid .*checkpoint was changed\n!fork"},
 	})
 }

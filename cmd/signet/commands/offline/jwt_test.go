@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func encode(s string) string { return base64.RawURLEncoding.EncodeToString([]byte(s)) }
@@ -30,26 +29,26 @@ func TestDecodeReportsEachViolation(t *testing.T) {
 	t.Parallel()
 	h, c := encode(goodHeader), encode(goodClaims)
 	for text, want := range map[string][]string{
-		"":                         {"@1-segments"},
-		h + "." + c:                {"@2-segments"},
-		h + "." + c + ".c2ln.c2ln": {"@4-segments"},
-		h + "." + c + ".":          {"@signature-is-empty"},
-		h + "." + c + ".c2ln=":     {"@the-signature-is-not-base64url"},
+		"":                         {"1 segments"},
+		h + "." + c:                {"2 segments"},
+		h + "." + c + ".c2ln.c2ln": {"4 segments"},
+		h + "." + c + ".":          {"signature is empty"},
+		h + "." + c + ".c2ln=":     {"the signature is not base64url"},
 		h + "." + c + ".c2lo_h":    nil,
-		h + "=." + c + ".c2ln":     {"@the-header-is-not-base64url"},
-		encode(`{"alg":"none","crit":["x"],"b64":false,"zip":"DEF","kid":1}`) + "." + c + ".c2ln":              {"@alg-is-not-supported", "crit", "b64", "@compressed", "@kid-is-not-a-string"},
-		encode(`{"typ":"JWT"}`) + "." + c + ".c2ln":                                                            {"@no-alg"},
-		encode(`{"alg":"ES256","alg":"ES256"}`) + "." + c + ".c2ln":                                            {"@distinct-names"},
+		h + "=." + c + ".c2ln":     {"the header is not base64url"},
+		encode(`{"alg":"none","crit":["x"],"b64":false,"zip":"DEF","kid":1}`) + "." + c + ".c2ln":              {"alg is not supported", "crit", "b64", "compressed", "kid is not a string"},
+		encode(`{"typ":"JWT"}`) + "." + c + ".c2ln":                                                            {"no alg"},
+		encode(`{"alg":"ES256","alg":"ES256"}`) + "." + c + ".c2ln":                                            {"without duplicate fields"},
 		encode(`not json`) + "." + c + ".c2ln":                                                                 {"header"},
-		h + "." + encode(`{"sub":1,"aud":1,"iat":"x","nbf":-1}`) + ".c2ln":                                     {"@sub-must-be", "@aud-must-be", "@iat-must-be", "@nbf-must-be", "@exp-is-missing"},
-		h + "." + encode(`{"exp":1,"exp":2}`) + ".c2ln":                                                        {"@duplicate-names"},
+		h + "." + encode(`{"sub":1,"aud":1,"iat":"x","nbf":-1}`) + ".c2ln":                                     {"sub must be", "aud must be", "iat must be", "nbf must be", "exp is missing"},
+		h + "." + encode(`{"exp":1,"exp":2}`) + ".c2ln":                                                        {"duplicate names"},
 		h + "." + encode(`[]`) + ".c2ln":                                                                       {"payload"},
 		strings.Repeat("A", 70000):                                                                             {"64 KiB"},
-		encode(`{"alg":"dir","enc":"A256GCM","zip":"DEF"}`) + "..AAAAAAAAAAAAAAAA.AAAA.AAAAAAAAAAAAAAAAAAAAAA": {"@compressed"},
+		encode(`{"alg":"dir","enc":"A256GCM","zip":"DEF"}`) + "..AAAAAAAAAAAAAAAA.AAAA.AAAAAAAAAAAAAAAAAAAAAA": {"compressed"},
 	} {
 		d := DecodeJWT(text)
 		for _, w := range want {
-			if !wording.Says(t, strings.Join(d.Problems, "\n"), w) {
+			if !strings.Contains(strings.Join(d.Problems, "\n"), w) {
 				t.Errorf("%.60s: no %q in %q", text, w, d.Problems)
 			}
 		}

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func noErrors(t *testing.T, errs ...error) {
@@ -138,7 +137,7 @@ func TestAStartWithAnExpiredCertificate(t *testing.T) {
 	if want := fmt.Sprintf("signet_tls_certificate_expiry_timestamp_seconds %g\n", float64(pair.Chain[0].NotAfter.Unix())); !strings.Contains(string(metrics), want) {
 		t.Errorf("the metrics lack %s", want)
 	}
-	if log := p.stop(); !wording.Says(t, log, "@certificate-has-expired") {
+	if log := p.stop(); !strings.Contains(log, "certificate has expired") {
 		t.Errorf("the log does not name it: %s", log)
 	}
 }

@@ -3,11 +3,11 @@ package tlscmd
 import (
 	"crypto/x509"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestExpiredCAIsRefused(t *testing.T) {
@@ -19,7 +19,7 @@ func TestExpiredCAIsRefused(t *testing.T) {
 	if err := issue(new(cli.Env), files, ca, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readCA(&cli.Env{}, dir); err == nil || !wording.Says(t, err.Error(), "@expired-at") {
+	if _, err := readCA(&cli.Env{}, dir); err == nil || !strings.Contains(err.Error(), "expired at") {
 		t.Error(err)
 	}
 }

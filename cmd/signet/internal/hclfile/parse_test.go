@@ -11,8 +11,6 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	hcljson "github.com/hashicorp/hcl/v2/json"
 	"pgregory.net/rapid"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // describe evaluates the blocks of a body, and returns each block, value, and problem with its line.
@@ -160,7 +158,7 @@ func TestLimits(t *testing.T) {
 	t.Parallel()
 	times := strings.Repeat
 	const ten = "[0, 1, 2, 3, 4, 5, 6, 7, 8, 9]"
-	const deep, operators, tokens, number, produce = "64 levels", "@10000-brackets-and-operators", "100000 tokens", "@exponent-above-999", "16 MiB"
+	const deep, operators, tokens, number, produce = "64 levels", "10000 brackets and operators", "100000 tokens", "exponent above 999", "16 MiB"
 	for _, tt := range []struct{ value, want string }{
 		{times("[", 63) + times("]", 63), ""},
 		{times("[", 64) + times("]", 64), deep},
@@ -198,7 +196,7 @@ func TestLimits(t *testing.T) {
 	} {
 		lines, _, err := readParts("b \"1\" {}\nb \"2\" { a = " + tt.value + " }\n")
 		got := fmt.Sprint(lines, err)
-		if limited := strings.Contains(got, "2: "+LimitSummary) || err != nil && err[0].Subject.Start.Line == 2; limited != (tt.want != "") || !wording.Says(t, got, tt.want) {
+		if limited := strings.Contains(got, "2: "+LimitSummary) || err != nil && err[0].Subject.Start.Line == 2; limited != (tt.want != "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%.80s\ngot %.300s, want %q", tt.value, got, tt.want)
 		}
 	}
@@ -206,7 +204,7 @@ func TestLimits(t *testing.T) {
 		times("[", 30000): deep, times(`{"a":`, 30000): deep, "[" + times("1,", 60000): tokens, "-1e999999999": number,
 		`"` + times("x", maxString) + `"`: "4 MiB", "[\"\u0600\", \"" + times("[", 30000): "Unclosed",
 	} {
-		if _, _, err := readParts("{\"b\": {\"1\": {},\n\"2\": {\"a\": " + value); err == nil || err[0].Subject.Start.Line != 2 || !wording.Says(t, err[0].Error(), want) {
+		if _, _, err := readParts("{\"b\": {\"1\": {},\n\"2\": {\"a\": " + value); err == nil || err[0].Subject.Start.Line != 2 || !strings.Contains(err[0].Error(), want) {
 			t.Errorf("%.80s\ngot %v, want %q", value, err, want)
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const oneDay = 24 * time.Hour
@@ -50,21 +49,21 @@ func TestCertificateWarnings(t *testing.T) {
 		want  string
 		lines int
 	}{
-		{-time.Hour, "@not-valid-yet", 1},
+		{-time.Hour, "not valid yet", 1},
 		{61 * oneDay, "", 0},
-		{68 * oneDay, "@expires-soon", 1},
+		{68 * oneDay, "expires soon", 1},
 		{68*oneDay + 23*time.Hour, "", 0},
-		{69*oneDay + time.Hour, "@expires-soon", 1},
-		{90*oneDay - 2*time.Hour, "@expires-soon", 1},
-		{90*oneDay - 10*time.Minute, "@expires-soon", 1},
-		{90*oneDay + time.Minute, "@has-expired", 1},
+		{69*oneDay + time.Hour, "expires soon", 1},
+		{90*oneDay - 2*time.Hour, "expires soon", 1},
+		{90*oneDay - 10*time.Minute, "expires soon", 1},
+		{90*oneDay + time.Minute, "has expired", 1},
 		{90*oneDay + 2*time.Minute, "", 0},
-		{869 * oneDay, "@has-expired", 1},
-		{871 * oneDay, "@expires-soon", 2}, // two warnings: the leaf has expired, and now the intermediate expires soon
+		{869 * oneDay, "has expired", 1},
+		{871 * oneDay, "expires soon", 2}, // two warnings: the leaf has expired, and now the intermediate expires soon
 	} {
 		logger, log := recordingLogger()
 		s.check(logger, time.Now().Add(step.ahead))
-		if !wording.Says(t, log.String(), step.want) || strings.Count(log.String(), "\n") != step.lines {
+		if !strings.Contains(log.String(), step.want) || strings.Count(log.String(), "\n") != step.lines {
 			t.Errorf("after %v: %q", step.ahead, log)
 		}
 	}
@@ -110,14 +109,14 @@ func TestChangedCertificateIsServedOnceWhole(t *testing.T) {
 		logged string
 	}{
 		{func() error { return nil }, 3, first, ""},
-		{func() error { return mount(second) }, 3, second, "@serving-the-tls-certificate"},
-		{write(nil), 3, second, "@the-one-in-use-stays"},
-		{write(chain), 3, second, "@does-not-match"},
-		{func() error { return os.Remove(second.KeyFile) }, 3, second, "@no-such-file"},
+		{func() error { return mount(second) }, 3, second, "serving the TLS certificate"},
+		{write(nil), 3, second, "still using the previous one"},
+		{write(chain), 3, second, "does not match"},
+		{func() error { return os.Remove(second.KeyFile) }, 3, second, "no such file"},
 		{func() error { return os.Rename(third.KeyFile, second.KeyFile) }, 1, second, ""},
 		{write(chain[:bytes.LastIndex(chain, []byte("-----BEGIN"))]), 1, second, ""},
-		{write(chain[:len(chain)-100]), 3, second, "@incomplete-certificate"},
-		{write(chain), 3, third, "@serving-the-tls-certificate"},
+		{write(chain[:len(chain)-100]), 3, second, "PEM block"},
+		{write(chain), 3, third, "serving the TLS certificate"},
 		{func() error { return errors.Join(os.Remove(key), syscall.Mkfifo(key, 0o600)) }, 3, third, ""},
 	} {
 		noErrors(t, step.change())
@@ -126,7 +125,7 @@ func TestChangedCertificateIsServedOnceWhole(t *testing.T) {
 			s.check(logger, time.Now())
 		}
 		right := slices.EqualFunc(s.current.Load().chain, step.served.Chain, (*x509.Certificate).Equal)
-		if !right || !wording.Says(t, log.String(), step.logged) || strings.Count(log.String(), "\n") != min(1, len(step.logged)) {
+		if !right || !strings.Contains(log.String(), step.logged) || strings.Count(log.String(), "\n") != min(1, len(step.logged)) {
 			t.Errorf("step %d: serves the right chain: %t, log: %s", i, right, log)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/audit/alarm"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestTheAlarmsBlock(t *testing.T) {
@@ -44,16 +43,16 @@ func TestTheAlarmsBlock(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]string{
-		`auth_failures = 0`:         "@name-it-in-disable",
-		`tokens_issued = -1`:        "@at-least-1",
-		`shared_turns = 101`:        "@at-most-100",
-		`min_free = "10%"`:          "@not-a-size",
-		`min_free = 5`:              "@add-a-unit",
-		`learn_for = "soon"`:        "@not-a-duration",
-		`known_networks = ["10.*"]`: "@not-a-network",
+		`auth_failures = 0`:         "to the disable list",
+		`tokens_issued = -1`:        "at least 1",
+		`shared_turns = 101`:        "at most 100",
+		`min_free = "10%"`:          "not a size",
+		`min_free = 5`:              "add a unit",
+		`learn_for = "soon"`:        "not a duration",
+		`known_networks = ["10.*"]`: "not a network",
 		`disable = ["disk"]`:        "disk_low",
 	} {
-		if _, err := read(line); err == nil || !wording.Says(t, err.Error(), want) || !strings.Contains(err.Error(), ".hcl:2:") {
+		if _, err := read(line); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), ".hcl:2:") {
 			t.Errorf("%s: %v", line, err)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestTheAuditBlock(t *testing.T) {
@@ -50,24 +49,24 @@ func TestTheAuditBlock(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]string{
-		`mode = "0666"`:             "@only-the-server-writes",
+		`mode = "0666"`:             "only the server writes",
 		`group = "no such group"`:   "/etc/group",
-		`rotate_size = 64`:          "@between-64kib-and-1gib",
-		`rotate_size = "2G"`:        "@between-64kib-and-1gib",
-		`keep_size = 500`:           "@less-than-1mib",
-		`keep_size = "1,5G"`:        "@not-a-size",
-		`keep_size = "1.000GB"`:     "@not-a-size",
-		`keep_size = "-1G"`:         "@not-a-size",
-		`keep_size = "9999999999T"`: "@not-a-size",
-		`keep_size = 0`:             "@leave-the-field-out",
-		`rotate_every = "daily"`:    "@not-a-duration",
-		`keep_for = 3650`:           "@not-a-duration",
-		`keep_for = "84m"`:          "@minutes-or-months",
-		`keep_for = "6M"`:           "@minutes-or-months",
-		`keep_for = "30s"`:          "@less-than-an-hour",
-		`keep_for = "9999y"`:        "@not-a-duration",
+		`rotate_size = 64`:          "between 64KiB and 1GiB",
+		`rotate_size = "2G"`:        "between 64KiB and 1GiB",
+		`keep_size = 500`:           "less than 1MiB",
+		`keep_size = "1,5G"`:        "not a size",
+		`keep_size = "1.000GB"`:     "not a size",
+		`keep_size = "-1G"`:         "not a size",
+		`keep_size = "9999999999T"`: "not a size",
+		`keep_size = 0`:             "leave the field out",
+		`rotate_every = "daily"`:    "not a duration",
+		`keep_for = 3650`:           "not a duration",
+		`keep_for = "84m"`:          "minutes or months",
+		`keep_for = "6M"`:           "minutes or months",
+		`keep_for = "30s"`:          "less than an hour",
+		`keep_for = "9999y"`:        "not a duration",
 	} {
-		if _, err := read(line); err == nil || !strings.Contains(err.Error(), "signet.hcl:2: ") || !wording.Says(t, err.Error(), want) {
+		if _, err := read(line); err == nil || !strings.Contains(err.Error(), "signet.hcl:2: ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", line, err, want)
 		}
 	}

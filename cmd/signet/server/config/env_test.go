@@ -11,7 +11,6 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // readConfig reads a configuration that everybody can read, as a ConfigMap's.
@@ -46,18 +45,18 @@ listener "tcp" { max_connections = "${MAX}" }
 		t.Error(err)
 	}
 	for text, want := range map[string]string{
-		`node_id = "a${BLANK}"`:                    "@blank-not-set-or-empty",
-		`log_level = "${SECRET}"`:                  "@secret-is-unknown",
-		`audit { keep_for = "x${SECRET}" }`:        "@x-secret-not-duration",
+		`node_id = "a${BLANK}"`:                    "BLANK is not set, or is empty",
+		`log_level = "${SECRET}"`:                  `"${SECRET}" is unknown`,
+		`audit { keep_for = "x${SECRET}" }`:        `"x${SECRET}" is not a duration`,
 		`snapshots { keep = "${SECRET}" }`:         "number",
-		seal + `token_file = "${SECRET}"` + "\n}":  "@open-secret-no-such-file",
-		`listener "tcp" { address = "${SECRET}" }`: "@secret-is-not-host-port",
+		seal + `token_file = "${SECRET}"` + "\n}":  "open ${SECRET}: no such file",
+		`listener "tcp" { address = "${SECRET}" }`: `"${SECRET}" is not host:port`,
 	} {
-		if _, refusals := check(t, t.TempDir(), text); !wording.Says(t, refusals, want) || strings.Contains(refusals, "hunter2") {
+		if _, refusals := check(t, t.TempDir(), text); !strings.Contains(refusals, want) || strings.Contains(refusals, "hunter2") {
 			t.Errorf("%s: %s, want %q", text, refusals, want)
 		}
 	}
-	if _, err := readConfig(t, seal+"token = \"in-the-file\"\n}"); err == nil || !wording.Says(t, err.Error(), "@file-can-read-by-others") {
+	if _, err := readConfig(t, seal+"token = \"in-the-file\"\n}"); err == nil || !strings.Contains(err.Error(), "this file can be read by others") {
 		t.Errorf("a token in a public file: %v", err)
 	}
 }
@@ -86,7 +85,7 @@ raft {;retry_join {;leader_api_addr = "https://127.0.0.1:2";join_token_file = "D
 func TestOneMistakeIsReportedOnce(t *testing.T) {
 	const peer = `retry_join {;leader_api_addr = "https://127.0.0.1:2";join_token_file = "DIR/token";};`
 	text := `cluster_addr = "https://` + daemon.AddressForTest(t) + `${SUFFIX}";listener "tcp" {;address = "127.0.0.1:0";tls_disable = true;};raft {;` + peer + peer + `}`
-	if warnings, refusals := check(t, t.TempDir(), text); strings.Count(refusals, "\n") != 1 || !wording.Says(t, refusals, "@suffix-is-not-set") || warnings != "" {
+	if warnings, refusals := check(t, t.TempDir(), text); strings.Count(refusals, "\n") != 1 || !strings.Contains(refusals, "SUFFIX is not set") || warnings != "" {
 		t.Errorf("without the variable: %s%s", warnings, refusals)
 	}
 	t.Setenv("SUFFIX", "/")

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestJSONMeansTheSameAsHCL(t *testing.T) {
@@ -41,25 +39,25 @@ func TestJSONErrorsNameTheCause(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`{"node_id": "${PATH}",}`:                         "trailing comma",
-		`{"node_id": hunter}`:                             "@needs-quotes",
+		`{"node_id": hunter}`:                             "needs quotes",
 		`{"ui": true} {"ui": false}`:                      "extraneous data",
 		"{\"node_id\": \u201ca\u201d}":                    "typographic",
-		`{"ui": true,;"ui": false}`:                       "@2-duplicate-argument-ui-already-set",
-		`{;"node_id": "${NOT_SET}"}`:                      "@2-node-id-no-value",
-		`{"node_id": "${A:-b}"}`:                          "@not-expanded",
+		`{"ui": true,;"ui": false}`:                       `:2: duplicate argument; "ui" is already set on line 1`,
+		`{;"node_id": "${NOT_SET}"}`:                      ":2: node_id: no value",
+		`{"node_id": "${A:-b}"}`:                          "not expanded",
 		`{;;"log_level": "loud"}`:                         ":3: log_level: ",
 		`{"node_id": {"a": 1}}`:                           "string required",
-		`{"storage": {"raft": {"path": "d"}}}`:            "@always-stores-in-raft",
-		`{"listener": {"tcp": {;"ui": true}}}`:            "@2-unsupported-argument-ui-belongs",
+		`{"storage": {"raft": {"path": "d"}}}`:            "always uses Raft",
+		`{"listener": {"tcp": {;"ui": true}}}`:            ":2: unsupported argument; ui belongs at the top level, not in the listener block",
 		`{"listener": {"address": "127.0.0.1:1"}}`:        `"listener": {"tcp": {`,
 		`{"listener": {}}`:                                `"listener": {"tcp": {`,
-		`{"audit": true}`:                                 "@write-an-object",
-		`{"audit": [{}, {}]}`:                             "@duplicate-audit-block",
-		`{"seal": {"awskms": {"region": "x"}}}`:           "@exec-which-reaches-cloud-kms",
+		`{"audit": true}`:                                 "write an object",
+		`{"audit": [{}, {}]}`:                             "duplicate audit block",
+		`{"seal": {"awskms": {"region": "x"}}}`:           "exec, which reaches a cloud KMS",
 		`{"audit": {"sink": {"http": {;"url": "x"}}}}`:    ":2: url: ",
 		`{"audit": {"witness": {"w": {;"colour": "x"}}}}`: ":2: unsupported argument",
 	} {
-		if _, err := readConfig(t, strings.ReplaceAll(text, ";", "\n")); !wording.Says(t, fmt.Sprint(flattenErrors(err)), want) || strings.Contains(err.Error(), "hunter") {
+		if _, err := readConfig(t, strings.ReplaceAll(text, ";", "\n")); !strings.Contains(fmt.Sprint(flattenErrors(err)), want) || strings.Contains(err.Error(), "hunter") {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
@@ -69,16 +67,16 @@ func TestConfigurationHasLimits(t *testing.T) {
 	t.Parallel()
 	loops := strings.Repeat("%{for a in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]}", 9) + strings.Repeat("%{endfor}", 9)
 	for text, want := range map[string]string{
-		"\nnode_id = " + strings.Repeat("[", 30000):             "@2-limit-exceeded-brackets-and-templates",
-		"\nnode_id = " + strings.Repeat("!", 30000) + "true":    "@2-limit-exceeded-block-begins-here",
-		"\nnode_id = 1e999999999":                               "@2-limit-exceeded-number",
-		"\nnode_id = \"" + loops + `"`:                          "@2-limit-exceeded-expressions-produce-more",
-		"{\n\"node_id\": " + strings.Repeat("[", 30000):         "@2-limit-exceeded-brackets-and-templates",
-		"{\n\"node_id\": \"${" + strings.Repeat("(", 99) + `"}`: "@2-limit-exceeded-brackets-and-templates",
-		"{\n\"node_id\": \"" + loops + `"}`:                     "@2-limit-exceeded-expressions-produce-more",
-		strings.Repeat("\n", maxConfigSize+1):                   "@over-limit-of-1-mib",
+		"\nnode_id = " + strings.Repeat("[", 30000):             ":2: limit exceeded; brackets and templates are nested more than 64",
+		"\nnode_id = " + strings.Repeat("!", 30000) + "true":    ":2: limit exceeded; the block that begins here has more than 10000",
+		"\nnode_id = 1e999999999":                               ":2: limit exceeded; a number has",
+		"\nnode_id = \"" + loops + `"`:                          ":2: limit exceeded; expressions produce more than 16 MiB",
+		"{\n\"node_id\": " + strings.Repeat("[", 30000):         ":2: limit exceeded; brackets and templates are nested more than 64",
+		"{\n\"node_id\": \"${" + strings.Repeat("(", 99) + `"}`: ":2: limit exceeded; brackets and templates are nested more than 64",
+		"{\n\"node_id\": \"" + loops + `"}`:                     ":2: limit exceeded; expressions produce more than 16 MiB",
+		strings.Repeat("\n", maxConfigSize+1):                   "over the limit of 1 MiB",
 	} {
-		if _, err := readConfig(t, text); !wording.Says(t, fmt.Sprint(flattenErrors(err)), want) {
+		if _, err := readConfig(t, text); !strings.Contains(fmt.Sprint(flattenErrors(err)), want) {
 			t.Errorf("%.60q: %.300v, want %q", text, err, want)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestReloadingTheCertificate(t *testing.T) {
@@ -22,17 +21,17 @@ func TestReloadingTheCertificate(t *testing.T) {
 		more, logged   string
 		inPlace, taken bool
 	}{
-		"other files":          {old: valid(), next: valid(), taken: true, logged: "@reloaded-the-certificate"},
+		"other files":          {old: valid(), next: valid(), taken: true, logged: "reloaded the certificate"},
 		"a wrong value":        {old: valid(), next: valid(), more: `log_format = "xml"`, taken: true, logged: "log_format"},
 		"an unknown field":     {old: valid(), next: valid(), more: `colour = 1`, taken: true, logged: "colour"},
-		"a syntax error":       {old: valid(), next: valid(), more: `{`, inPlace: true, taken: true, logged: "@could-not-reload-all"},
+		"a syntax error":       {old: valid(), next: valid(), more: `{`, inPlace: true, taken: true, logged: "could not reload all"},
 		"a readable key":       {old: valid(), next: readable, logged: "chmod 600"},
-		"expired":              {old: valid(), next: expired, logged: "@has-expired"},
-		"not valid yet":        {old: valid(), next: certtest.Write(t, oneDay, 2*oneDay), logged: "@not-valid-yet"},
-		"expired intermediate": {old: valid(), next: valid(expired), logged: "@has-expired"},
-		"the same as before":   {old: valid(expired), next: valid(expired), taken: true, logged: "@has-expired"},
-		"and the leaf too":     {old: valid(expired), next: expired, logged: "@has-expired"},
-		"after the expiry":     {old: expired, next: valid(), taken: true, logged: "@serving-the-tls-certificate"},
+		"expired":              {old: valid(), next: expired, logged: "has expired"},
+		"not valid yet":        {old: valid(), next: certtest.Write(t, oneDay, 2*oneDay), logged: "not valid yet"},
+		"expired intermediate": {old: valid(), next: valid(expired), logged: "has expired"},
+		"the same as before":   {old: valid(expired), next: valid(expired), taken: true, logged: "has expired"},
+		"and the leaf too":     {old: valid(expired), next: expired, logged: "has expired"},
+		"after the expiry":     {old: expired, next: valid(), taken: true, logged: "serving the TLS certificate"},
 	} {
 		cfg := &Config{file: filepath.Join(t.TempDir(), "signet.hcl")}
 		noErrors(t, os.WriteFile(cfg.file, []byte(c.old.Listener()), 0o600), cfg.read(), cfg.loadTLS(),
@@ -45,7 +44,7 @@ func TestReloadingTheCertificate(t *testing.T) {
 		served, err := cfg.Certificate.Get(nil)
 		noErrors(t, err)
 		taken, success := served.Leaf.Equal(c.next.Chain[0]), strings.Contains(log.String(), "reloaded")
-		if taken != c.taken || !wording.Says(t, log.String(), c.logged) || success != (c.taken && c.more == "") {
+		if taken != c.taken || !strings.Contains(log.String(), c.logged) || success != (c.taken && c.more == "") {
 			t.Errorf("%s: taken: %t, log: %s", name, taken, log)
 		}
 	}
@@ -57,7 +56,7 @@ func TestReloadingDoesNotTurnTLSOn(t *testing.T) {
 	noErrors(t, os.WriteFile(cfg.file, nil, 0o600), cfg.read(), os.WriteFile(cfg.file, []byte(certtest.Write(t, 0, oneDay).Listener()), 0o600))
 	logger, log := recordingLogger()
 	cfg.Reload(logger)
-	if !wording.Says(t, log.String(), "@needs-a-restart") || strings.Contains(log.String(), "reloaded") {
+	if !strings.Contains(log.String(), "needs a restart") || strings.Contains(log.String(), "reloaded") {
 		t.Error(log)
 	}
 }

@@ -13,8 +13,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // hostileConfig would leave libcrypto without any algorithm, and make its initialization fail.
@@ -60,15 +58,15 @@ func TestLoading(t *testing.T) {
 	for _, c := range []struct{ how, env, want string }{
 		{libraryFile + " 0", "OPENSSL_CONF=" + config, "error: <nil>"},
 		{libraryFile + " 0", DisableVariable + "=1", DisableVariable + " is set"},
-		{libraryFile + " 0", "GODEBUG=fips140=on", "@fips-140-3-mode"},
-		{libraryFile + " ffffffff", "", "@is-too-old"},
+		{libraryFile + " 0", "GODEBUG=fips140=on", "FIPS 140-3 mode is on"},
+		{libraryFile + " ffffffff", "", "is too old"},
 		{"libcrypto.so.absent 0", "", "error: libcrypto.so.absent: "},
 		{"libc.so.6 0", "", "undefined symbol: OpenSSL_version_num"},
 		{libraryFile + " 0", "LD_PRELOAD=" + preload, "already uses libcrypto"},
 	} {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestLoading$")
 		cmd.Env = append(cmd.Environ(), "SIGNET_TEST_LOAD="+c.how, "GORACE=atexit_sleep_ms=0", c.env)
-		if out, err := cmd.CombinedOutput(); err != nil || !wording.Says(t, string(out), c.want) {
+		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), c.want) {
 			t.Errorf("%s %s: %v: %s, want %q", c.how, c.env, err, out, c.want)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // A copy of an audit directory has no node that could add a finding, so the verdict itself must notice.
@@ -20,7 +19,7 @@ func TestAnAcknowledgementDoesNotCoverRepairedSeqs(t *testing.T) {
 		{seqs(10, 20), seqs(10, 20), false, "problem     seqs 10-20"},
 		{seqs(10, 20), seqs(15, 15), false, "; repaired at"},
 		{seqs(10, 15), seqs(15, 20), false, "; seqs 10-15 repaired at"},
-		{seqs(10, 15), seqs(16, 20), true, "@as-acknowledged"},
+		{seqs(10, 15), seqs(16, 20), true, "as acknowledged"},
 	} {
 		l := new(Log)
 		l.Done, l.Compared = true, new(seqs(1, 30))
@@ -31,7 +30,7 @@ func TestAnAcknowledgementDoesNotCoverRepairedSeqs(t *testing.T) {
 		}}
 		r, out := &Report{Logs: []*Log{l}}, new(strings.Builder)
 		r.Judge(Options{AcceptAcknowledged: true}, true)
-		if err := r.Print(out); err != nil || r.Valid != c.valid || !wording.Says(t, out.String(), c.text) {
+		if err := r.Print(out); err != nil || r.Valid != c.valid || !strings.Contains(out.String(), c.text) {
 			t.Errorf("%v removed after %v were repaired: valid is %v, %v:\n%s", c.removed, c.repaired, r.Valid, err, out)
 		}
 	}
