@@ -61,7 +61,7 @@ type Login struct {
 func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path string, verify func(*mounts.Mount) (*Login, error)) (credential.Token, TokenInfo, error) {
 	var l *Login
 	m, err := s.Mount(c, method, path)
-	if err = errs.First(s.CheckSpace(), err); err == nil {
+	if err = cmp.Or(s.CheckSpace(), err); err == nil {
 		l, err = verify(m)
 	}
 	if err == nil && l.Role.Application != "" {

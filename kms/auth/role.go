@@ -40,7 +40,7 @@ func DescribeTokens(r *authstate.TokenSettings) wire.TokenSettingsData {
 func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admission, m *mounts.Mount, r *authstate.TokenSettings, req wire.TokenSettings) error {
 	oldPeriod := r.Period
 	oldLimits := tokenLimits(r)
-	if err := errs.First(applyTokenSettings(c, r, &req), checkBatchRole(c, r)); err != nil {
+	if err := cmp.Or(applyTokenSettings(c, r, &req), checkBatchRole(c, r)); err != nil {
 		return err
 	}
 	if r.TokenType == authstate.BatchType {
@@ -84,7 +84,7 @@ func applyTokenSettings(c *node.Call, r *authstate.TokenSettings, req *wire.Toke
 		}
 	}
 	field.SetBool(&r.NoDefault, req.TokenNoDefaultPolicy, true)
-	err := errs.First(
+	err := cmp.Or(
 		setTokenType(&r.TokenType, req.TokenType),
 		setAliasMetadata(c, &r.AliasMetadata, req.AliasMetadata),
 		field.SetBounds(&r.TokenCIDRs, "token_bound_cidrs", req.TokenBoundCIDRs),

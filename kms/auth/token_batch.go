@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -49,7 +50,7 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 			return err
 		}
 		unchanged := grantUnchanged(c, role)
-		if err := errs.First(checkCreator(c), unchanged(c), req.checkBatch(role)); err != nil {
+		if err := cmp.Or(checkCreator(c), unchanged(c), req.checkBatch(role)); err != nil {
 			return err
 		}
 		if err := checkBatchLevel(ctx, s, c); err != nil {

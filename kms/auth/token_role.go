@@ -49,7 +49,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		if old != nil {
 			role = *old
 		}
-		if err := errs.First(applyTokenRole(&req, &role), setAliasMetadata(c, &role.AliasMetadata, req.AliasMetadata)); err != nil {
+		if err := cmp.Or(applyTokenRole(&req, &role), setAliasMetadata(c, &role.AliasMetadata, req.AliasMetadata)); err != nil {
 			return nil, err
 		}
 		if err := checkBatchTokenRole(ctx, s, c, &role); err != nil {
@@ -130,7 +130,7 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 	field.SetBool(&role.Orphan, r.Orphan, true)
 	field.SetBool(&role.NotRenewable, r.Renewable, false)
 	field.SetBool(&role.NoDefault, r.TokenNoDefaultPolicy, true)
-	return errs.First(
+	return cmp.Or(
 		field.SetBounds(&role.BoundCIDRs, "token_bound_cidrs", r.TokenBoundCIDRs),
 		setTokenType(&role.TokenType, r.TokenType),
 		field.SetSeconds(&role.TTL, "token_ttl", r.TokenTTL),

@@ -103,7 +103,7 @@ func (s *Service) StartRekey(ctx context.Context, c *node.Call, req wire.RekeyRe
 		}
 		p.note(a)
 		_, err = s.sealing.ProvidersOf(current)
-		return p, errs.First(err, s.rootKey.Supported(ctx))
+		return p, cmp.Or(err, s.rootKey.Supported(ctx))
 	})
 	return s.rekeyStatus(), err
 }

@@ -1,6 +1,7 @@
 package ceremony_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -290,7 +291,7 @@ func TestStartsWithoutATokenAreLimited(t *testing.T) {
 				e.start(e.as(e.Root))
 				return
 			}
-			e.Succeeds(errs.First(err, e.cancel(e.holder(), "", "")))
+			e.Succeeds(cmp.Or(err, e.cancel(e.holder(), "", "")))
 		}
 		t.Error("no start was refused")
 	})

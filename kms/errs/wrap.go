@@ -26,16 +26,6 @@ func Errorf(base *Error, format string, args ...any) error {
 // Rephrase is like Errorf for a literal text, such as one received from another node.
 func Rephrase(base *Error, text string) error { return &rephrased{base: base, text: text} }
 
-// First returns the first non-nil error, or nil.
-func First(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // staleError marks a refusal based on a possibly stale state.
 type staleError struct{ error }
 

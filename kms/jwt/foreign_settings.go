@@ -67,17 +67,17 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	}
 	var err error
 	r.Prefix, err = subjectPrefix(req.Subject.Value)
-	err = errs.First(err, checkValues("issuer", "", r.URLs, issuerstate.MaxForeignURLs), checkValues("jwks_url", "", []string{r.JWKSURL}, 1),
+	err = cmp.Or(err, checkValues("issuer", "", r.URLs, issuerstate.MaxForeignURLs), checkValues("jwks_url", "", []string{r.JWKSURL}, 1),
 		checkValues("algs", "", r.Algs, maxForeignValues), checkValues("audience", "", r.Audiences, maxForeignValues))
 	if r.AudienceClaim != "" {
-		err = errs.First(err, checkValues("audience_claim", "", []string{r.AudienceClaim}, 1), CheckAudienceClaim(r.AudienceClaim))
+		err = cmp.Or(err, checkValues("audience_claim", "", []string{r.AudienceClaim}, 1), CheckAudienceClaim(r.AudienceClaim))
 	}
 	for _, pointer := range slices.Sorted(maps.Keys(req.Claims)) {
 		if pointer == "" || !jsontext.Pointer(pointer).IsValid() {
 			return nil, errs.InField("claims", errs.Errorf(errs.BadRequest,
 				"a name in 'claims' is not a JSON pointer: write the claim typ as /typ, and in a claim's name / as ~1 and ~ as ~0"))
 		}
-		err = errs.First(err, checkValues("claims", "a name in ", []string{pointer}, 1), checkValues("claims", "a rule in ", req.Claims[pointer], maxForeignValues))
+		err = cmp.Or(err, checkValues("claims", "a name in ", []string{pointer}, 1), checkValues("claims", "a rule in ", req.Claims[pointer], maxForeignValues))
 		r.Claims = append(r.Claims, issuerstate.ClaimRule{Pointer: pointer, Values: req.Claims[pointer]})
 	}
 	return r, err

@@ -133,7 +133,7 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	}
 	switch {
 	case outbound:
-		err = errs.First(checkFormerIssuer(r.Issuer.Value), set.checkOutbound(), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+		err = cmp.Or(checkFormerIssuer(r.Issuer.Value), set.checkOutbound(), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
 	case r.Import != nil:
 		err = checkFormerIssuer(r.Issuer.Value)
 	default:

@@ -211,7 +211,7 @@ func checkRegistration(c *node.Call, i *IssuerView, v *keystate.KeyVersion, r *w
 	case r.KID.Value != "" && c.View.KIDInUse(v, r.KID.Value):
 		return errKIDTaken(i.Name)
 	}
-	return errs.First(checkKID(r.KID.Value), checkFormerIssuer(r.Issuer.Value))
+	return cmp.Or(checkKID(r.KID.Value), checkFormerIssuer(r.Issuer.Value))
 }
 
 // Limits of a self-signed certificate.

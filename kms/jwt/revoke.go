@@ -297,7 +297,7 @@ func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
 		}
 		return errs.Errorf(errs.BadRequest, "this is not a token of the issuer %s: %s", r.issuer.Name, why)
 	}
-	if err := errs.First(rejectOtherIssuer(r.c, r.issuer, t.claims), refuseIDToken(errs.BadRequest, t.claims)); err != nil {
+	if err := cmp.Or(rejectOtherIssuer(r.c, r.issuer, t.claims), refuseIDToken(errs.BadRequest, t.claims)); err != nil {
 		return err
 	}
 	f.setToken(r, t)

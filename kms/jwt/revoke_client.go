@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -38,7 +39,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 	}
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Issuer = issuer
-		if err := errs.First(missing, f.check()); err != nil {
+		if err := cmp.Or(missing, f.check()); err != nil {
 			return nil, err
 		}
 		if i.key == nil {
@@ -62,7 +63,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		}
 		t, err := i.signedBy(u, signed)
 		if t != nil {
-			err = errs.First(rejectOtherIssuer(c, i, t.claims), refuseIDToken(errs.Unsupported, t.claims))
+			err = cmp.Or(rejectOtherIssuer(c, i, t.claims), refuseIDToken(errs.Unsupported, t.claims))
 		}
 		if err == nil && t == nil {
 			if what := DescribeNonJWT(f.Token); what != "" {

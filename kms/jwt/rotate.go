@@ -56,7 +56,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		spec, err := iv.requestedSpec(req)
 		if err == nil && !spec.sameKind(iv.specOf(iv.current())) {
 			a.Note("former_alg", string(iv.CurrentAlg()))
-			err = errs.First(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+			err = cmp.Or(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
 		}
 		if err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -65,7 +66,7 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.Au
 		setDuration(&set.DeadAfter, req.DeadServerLastContactThreshold)
 		setDuration(&set.LastContact, req.LastContactThreshold)
 		setDuration(&set.Stabilization, req.ServerStabilizationTime)
-		if err := errs.First(setCount(&set.MaxTrailing, req.MaxTrailingLogs), setCount(&set.MinQuorum, req.MinQuorum)); err != nil {
+		if err := cmp.Or(setCount(&set.MaxTrailing, req.MaxTrailingLogs), setCount(&set.MinQuorum, req.MinQuorum)); err != nil {
 			return nil, err
 		}
 		if err := checkAutopilot(set); err != nil {

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -167,7 +168,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	}
 	if votes && kind != memberPromote {
 		noMajority := s.checkMajority(ctx, others, nodeID) // this can take a while, so the requester's token is checked again afterwards
-		if err := errs.First(s.checkCaller(m), noMajority); err != nil {
+		if err := cmp.Or(s.checkCaller(m), noMajority); err != nil {
 			return machine.Applied{}, err
 		}
 		if nodeID == s.store.Identity().NodeID {

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,7 +75,7 @@ func (s *Service) reconcile(ctx context.Context) {
 	if s.cfg.Store.Listen == "" {
 		return
 	}
-	if err := errs.First(s.ensureRecovered(ctx), s.ensureCA(ctx)); err != nil {
+	if err := cmp.Or(s.ensureRecovered(ctx), s.ensureCA(ctx)); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errs.NoLeader) {
 			s.repeats.Warn(s.log, "could not set up the cluster port; retrying", "error", err)
 		}

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -60,7 +61,7 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 	if kind == memberRemove && nodeID == s.store.Identity().NodeID {
 		err := fmt.Errorf("%w: node %s is the one that was asked, and cannot remove itself: send the request to "+
 			"another node of the cluster", errs.BadRequest, nodeID)
-		return errs.First(s.node.Record(a, err), errs.InField("server_id", err)) // the CLI then asks another node
+		return cmp.Or(s.node.Record(a, err), errs.InField("server_id", err)) // the CLI then asks another node
 	}
 	id := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
@@ -102,5 +103,5 @@ func (s *Service) TransferLeadership(ctx context.Context, c *node.Call, req wire
 		return s.transferForCaller(ctx, m)
 	})
 	err = translate.Error(err)
-	return errs.First(s.node.Record(a, err), err) // Record does not recheck the caller's token; there is no response data to withhold
+	return cmp.Or(s.node.Record(a, err), err) // Record does not recheck the caller's token; there is no response data to withhold
 }

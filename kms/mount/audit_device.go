@@ -46,7 +46,7 @@ func (s *Service) enableDevice(c *node.Call, name string, req *wire.EnableMountR
 	err := s.node.Read(c, node.Operation{Name: "sys/mounts/write", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 		a.Note("mount", gate.ScrubPath(name))
 		sink, err := s.deviceSink(req)
-		if err = errs.First(err, checkDescription(req.Description.Value), d.checkFree(name, sink.Target)); err != nil {
+		if err = cmp.Or(err, checkDescription(req.Description.Value), d.checkFree(name, sink.Target)); err != nil {
 			return err
 		}
 		a.Note("file_path", gate.ScrubPath(cmp.Or(sink.Target, ship.Stdout)))

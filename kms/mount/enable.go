@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -45,7 +46,7 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		m := newMount(r.full()+"/", req.Type.Value)
 		if old != nil {
 			m = new(*old)
-		} else if err := errs.First(errs.InField("type", s.checkType(r, m.Type)), checkFree(c, r.full(), nil)); err != nil {
+		} else if err := cmp.Or(errs.InField("type", s.checkType(r, m.Type)), checkFree(c, r.full(), nil)); err != nil {
 			return nil, err
 		}
 		a.Note("mount_type", m.Type)

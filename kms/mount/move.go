@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -36,7 +37,7 @@ func (s *Service) Move(ctx context.Context, c *node.Call, req wire.RemountReques
 		}
 		a.Note("mount", from.Path)
 		fresh, err := leftBehind(c, m)
-		if err := errs.First(err, checkFree(c, to.Path, m)); err != nil {
+		if err := cmp.Or(err, checkFree(c, to.Path, m)); err != nil {
 			return nil, err
 		}
 		a.Note("to", to.Path)

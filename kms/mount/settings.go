@@ -40,7 +40,7 @@ func applySettings(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.M
 	}
 
 	enabling := fixed.Type.Set
-	err := errs.First(
+	err := cmp.Or(
 		applyLifetimes(c, a, m, req, enabling), applyTokenType(a, m, req.TokenType), applyReported(c, m, req, fixed))
 	if enabling && errs.Field(err) != "" {
 		return errs.InField("config", err)

@@ -49,7 +49,7 @@ func checkClient(c *node.Call, i *jwt.IssuerView, client *grant.Client, dpop wir
 	if client.DPoP && !i.HasEndpoints() {
 		return errs.Invalid("dpop_bound_access_tokens", "needs an issuer whose iss is an https URL, because proofs name its token endpoint")
 	}
-	return errs.First(
+	return cmp.Or(
 		checkList("grant_types", client.GrantTypes, true, checkGrantType),
 		checkList("profiles", client.Profiles, true, func(name string) error {
 			if !i.HasProfile(name) {

@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -201,7 +202,7 @@ func (w *session) firstToken(profileName string, rules *profile.Rules, code bool
 	if !code {
 		w.token.Generation = 1
 	}
-	if err := errs.First(w.takeNonce(r.Nonce), w.takeKey(r.DPoPJKT, code)); err != nil {
+	if err := cmp.Or(w.takeNonce(r.Nonce), w.takeKey(r.DPoPJKT, code)); err != nil {
 		return nil, err
 	}
 	if w.lacksPKCE() && w.token.Nonce == "" {

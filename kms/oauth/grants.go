@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -25,7 +26,7 @@ func (s *Service) ListGrants(c *node.Call, issuer string, req wire.GrantsRequest
 	err := s.node.Read(c, node.Operation{Name: "jwt/grants", Need: policy.Update}, func(a *gate.Admission) error {
 		a.Record.Issuer = issuer
 		i, err := jwt.FindIssuer(c.View, issuer)
-		if err := errs.First(err, checkSubject(req.Subject)); err != nil {
+		if err := cmp.Or(err, checkSubject(req.Subject)); err != nil {
 			return err
 		}
 		a.Record.Claims = s.jwt.AuditSubject(gate.HashListedSubject, i, req.Subject)
@@ -69,7 +70,7 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/grant/replace", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Issuer = issuer
 		i, err := jwt.FindIssuer(c.View, issuer)
-		if err := errs.First(err, s.awaitGrantLevel(ctx)); err != nil {
+		if err := cmp.Or(err, s.awaitGrantLevel(ctx)); err != nil {
 			return nil, err
 		}
 		client, err := findClient(c, i, req.ClientID, req.Subject)

@@ -244,7 +244,7 @@ func (s *Service) firstSeal(ctx context.Context, o node.Origin, created *seal.Re
 	defer cancel()
 	defer context.AfterFunc(s.node.Running, cancel)() // cancel at shutdown: the client would never get the shares
 	wrappings, err := s.wrap(ctx, s.node.NewRecord(o, "seal/wrap"), opened, s.cfg.Seals, created.ClusterID)
-	if err = errs.First(initAbandoned(ctx), err); err != nil {
+	if err = cmp.Or(initAbandoned(ctx), err); err != nil {
 		return nil, err
 	}
 	return opened.FirstSeal(wrappings)

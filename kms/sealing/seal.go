@@ -1,10 +1,10 @@
 package sealing
 
 import (
+	"cmp"
 	"context"
 	"time"
 
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
@@ -52,7 +52,7 @@ func (s *Service) Seal(c *node.Call) error {
 	c.ReleaseState()
 	err = s.sealNow()
 	s.log.Info("node sealed", "remote", c.Remote, "request_id", c.RequestID)
-	return errs.First(err, s.node.Record(a, err))
+	return cmp.Or(err, s.node.Record(a, err))
 }
 
 // sealNow seals the node if it is unsealed. The caller must hold node.Lifecycle.

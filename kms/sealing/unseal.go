@@ -1,6 +1,7 @@
 package sealing
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -57,7 +58,7 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 		s.node.Reject(o, nil, errRestarting)
 		return SealStatus{}, errRestarting
 	}
-	if err := errs.First(behind, s.replica.CheckInitialized()); err != nil {
+	if err := cmp.Or(behind, s.replica.CheckInitialized()); err != nil {
 		s.node.Reject(o, nil, err)
 		return SealStatus{}, err
 	}
@@ -155,7 +156,7 @@ func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Reco
 	s.audit.SetHashKey(v.Cluster.AuditKey.Reveal())
 	s.auditDisasterRestore(v.State)
 	if !s.recordUnseal(rec, nil) {
-		return errs.First(s.encryptState(), errUnsealNotRecorded)
+		return cmp.Or(s.encryptState(), errUnsealNotRecorded)
 	}
 	s.autoUnseal.reason.Store(nil)
 	bar := opened.Barrier()
@@ -199,7 +200,7 @@ func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, erro
 	behind := s.awaitSharesRecord(s.node.Running, share)
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	if err := errs.First(behind, s.replica.CheckInitialized()); err != nil {
+	if err := cmp.Or(behind, s.replica.CheckInitialized()); err != nil {
 		s.node.Reject(o, nil, err)
 		return seal.ShareInfo{}, err
 	}

@@ -1,6 +1,7 @@
 package sealing
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
@@ -42,7 +43,7 @@ func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, e
 	behind := s.awaitSharesRecord(s.node.Running, share)
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	err := errs.First(behind, s.replica.CheckInitialized())
+	err := cmp.Or(behind, s.replica.CheckInitialized())
 	if err == nil && s.ceremony.unsealing != nil && s.ceremony.unsealing.Progress().Submitted > 0 {
 		err = s.checkReset(o, nonce, share)
 	}

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -219,7 +220,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	}
 	r.state = b.state
 	if r.tombstones != nil {
-		if err := errs.First(r.tombstones.authenticate(r.opened), r.tombstones.checkAge(r.meta, r.state.LastChange())); err != nil {
+		if err := cmp.Or(r.tombstones.authenticate(r.opened), r.tombstones.checkAge(r.meta, r.state.LastChange())); err != nil {
 			return nil, err
 		}
 	}

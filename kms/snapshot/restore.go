@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -59,7 +60,7 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 		return nil, err
 	}
 	if o.ParseError != nil {
-		return nil, errs.First(s.node.Record(a, o.ParseError), o.ParseError)
+		return nil, cmp.Or(s.node.Record(a, o.ParseError), o.ParseError)
 	}
 	if c.Token.Batch() != nil {
 		return nil, s.node.Finish(c, a, errs.Errorf(errs.BadRequest, "can't restore with a batch token, because a "+
@@ -69,7 +70,7 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	if !s.readingBackup.TryLock() {
 		err := errs.Errorf(errs.Busy,
 			"this node is already verifying or restoring another backup; try again when that is done")
-		return nil, errs.First(s.node.Record(a, err), err)
+		return nil, cmp.Or(s.node.Record(a, err), err)
 	}
 	defer s.readingBackup.Unlock()
 	job := &restoreJob{s: s, c: c, a: a, o: o}

@@ -44,7 +44,7 @@ func (s *Service) Decide(
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		r, err := findRequest(c, ref, id)
-		if err = errs.First(err, checkRemark("comment", comment)); err != nil {
+		if err = cmp.Or(err, checkRemark("comment", comment)); err != nil {
 			return nil, err
 		}
 		noteRequest(a, c.View.State, &r.Ask)

@@ -77,7 +77,7 @@ func findRequest(c *node.Call, ref KeyRef, id string) (*approval.Request, error)
 	if r == nil {
 		err = errs.Errorf(errs.NotFound, "the key %s has no approval request with this ID", k.Name)
 	}
-	return r, errs.First(CheckUsable(k), err)
+	return r, cmp.Or(CheckUsable(k), err)
 }
 
 func describeRequestAt(c *node.Call, ref KeyRef, id string) (*wire.Approval, error) {

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/signet-kms/signet/audit"
@@ -91,7 +92,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 			return err
 		}
 		a.Record.Alg = string(k.Type)
-		if err := errs.First(blameField(t.check(k)), checkRuleAllows(c.View.State, k, t.op.Action, t.batch)); err != nil {
+		if err := cmp.Or(blameField(t.check(k)), checkRuleAllows(c.View.State, k, t.op.Action, t.batch)); err != nil {
 			return err
 		}
 		use, err := s.node.OpenKey(c, a.Pass(), t.op.Action, t.op.Key)

@@ -44,7 +44,7 @@ func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, 
 	chain, badPEM := pemBlocks("certificate_chain", req.CertificateChain.Value, keystate.MaxCertificates, "CERTIFICATE")
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/set-certificate", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		k, err := certifiableKey(c, a, ref)
-		if err := errs.First(err, badPEM); err != nil {
+		if err := cmp.Or(err, badPEM); err != nil {
 			return nil, err
 		}
 		v, err := amendableVersion(c, k, cmp.Or(req.Version.Value, int64(k.SignerNumber())), "a certificate")

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -37,8 +38,8 @@ func (it *Item) checkCipherOptions(k *keystate.Key) error {
 			"unable to decode nonce as base64; omit it, since nonces are chosen by the server"))
 	}
 
-	padding := errs.First(checkPadding(k, it.DecryptPadding), checkPadding(k, it.EncryptPadding))
-	return errs.First(checkContext(k, it.Context), errs.InField("padding_scheme", padding))
+	padding := cmp.Or(checkPadding(k, it.DecryptPadding), checkPadding(k, it.EncryptPadding))
+	return cmp.Or(checkContext(k, it.Context), errs.InField("padding_scheme", padding))
 }
 
 // checkNoNonce refuses to encrypt with a caller's nonce. Decryption ignores one, as in Vault.
@@ -53,7 +54,7 @@ func (it *Item) checkNoNonce() error {
 // checkPlaintext validates an item that is to be encrypted with k.
 func (it *Item) checkPlaintext(k *keystate.Key) error {
 	plain, err := it.checkedInput("plaintext", "encrypt")
-	if err = errs.First(it.checkCipherOptions(k), it.checkNoNonce(), err); err != nil || !k.Type.RSA() {
+	if err = cmp.Or(it.checkCipherOptions(k), it.checkNoNonce(), err); err != nil || !k.Type.RSA() {
 		return err
 	}
 

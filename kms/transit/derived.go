@@ -1,6 +1,8 @@
 package transit
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -31,7 +33,7 @@ func checkDerivation(typ keystate.KeyType, derived, convergent bool) error {
 // CheckTokenKey is like CheckUsable, for a key that encrypts JWTs. It also returns
 // errs.KeyTypeUnsupported for a derived key, because a JWE has no context.
 func CheckTokenKey(st *state.State, k *keystate.Key) error {
-	if err := errs.First(CheckUsable(k), checkRuleAllows(st, k, pass.Decrypt, false)); err != nil || !k.Derived {
+	if err := cmp.Or(CheckUsable(k), checkRuleAllows(st, k, pass.Decrypt, false)); err != nil || !k.Derived {
 		return err
 	}
 	return errs.Errorf(errs.KeyTypeUnsupported,

@@ -2,6 +2,7 @@ package transit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -157,7 +158,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 			return nil, err
 		}
 		if old := c.View.Key(mount, ref.Name); old != nil {
-			return nil, errs.First(CheckUsable(old), errs.Errorf(errs.BadRequest, "the import path cannot be used with an existing key; use import_version to add a version to an imported key"))
+			return nil, cmp.Or(CheckUsable(old), errs.Errorf(errs.BadRequest, "the import path cannot be used with an existing key; use import_version to add a version to an imported key"))
 		}
 		a.Note("key_type", string(typ))
 		k := keystate.Key{

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -37,7 +38,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	typ, invalid := checkCreate(&req)
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		if err := errs.First(invalid, checkKeyName(ref.Name)); err != nil {
+		if err := cmp.Or(invalid, checkKeyName(ref.Name)); err != nil {
 			return nil, err
 		}
 		if exists {
@@ -106,7 +107,7 @@ func checkCreate(r *wire.KeyCreateRequest) (keystate.KeyType, error) {
 	if err != nil {
 		return "", err
 	}
-	return typ, errs.First(checkSettings(r), checkLabels(&r.KeyLabels), checkDerivation(typ, r.Derived.Value, r.ConvergentEncryption.Value))
+	return typ, cmp.Or(checkSettings(r), checkLabels(&r.KeyLabels), checkDerivation(typ, r.Derived.Value, r.ConvergentEncryption.Value))
 }
 
 func checkSettings(r *wire.KeyCreateRequest) error {

@@ -3,6 +3,7 @@
 package transit
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -48,11 +49,11 @@ func checkLabels(l *wire.KeyLabels) error {
 			"a key can have at most %d tags, and each tag needs a name", maxTags))
 	}
 	for name, value := range tagsOf(l) {
-		if err := errs.First(check("a tag's name", name, maxTagName), check("a tag's value", value, maxTagValue)); err != nil {
+		if err := cmp.Or(check("a tag's name", name, maxTagName), check("a tag's value", value, maxTagValue)); err != nil {
 			return errs.InField("tags", err)
 		}
 	}
-	return errs.First(
+	return cmp.Or(
 		errs.InField("description", check("'description'", l.Description.Value, maxDescription)),
 		errs.InField("owner", check("'owner'", l.Owner.Value, maxOwner)))
 }

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -42,7 +43,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 		if due != nil && *k != *due {
 			return nil, nil // if it is still due, the next round or reservation finds it again
 		}
-		if err := errs.First(checkRotationAllowed(k), checkNotPending(c, k)); err != nil {
+		if err := cmp.Or(checkRotationAllowed(k), checkNotPending(c, k)); err != nil {
 			return nil, err
 		}
 		v, err := s.Generate(ctx, c, a, k.Mount, k.Name, k.Latest+1, k.Type, int(k.KeySize))

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -104,7 +105,7 @@ func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission
 			a.Record.Key, a.Record.KeyVersion = k.Name, k.Latest
 			a.Note("key_type", string(k.Type))
 			a.Note("versions", fmt.Sprintf("%d-%d", k.MinAvailable, k.Latest))
-			return errs.First(checkAutoRotate(time.Duration(k.AutoRotate)*time.Second), checkRestoreTarget(c, k, force))
+			return cmp.Or(checkAutoRotate(time.Duration(k.AutoRotate)*time.Second), checkRestoreTarget(c, k, force))
 		},
 	})
 	if err != nil && errors.Is(err, ctx.Err()) {
@@ -132,7 +133,7 @@ func checkRestoreTarget(c *node.Call, k *keystate.Key, force bool) error {
 	case own == nil:
 		return nil
 	case !force:
-		return errs.First(CheckUsable(own), errs.Errorf(errs.BadRequest, "key %q already exists; set force to add the backup's newer versions to it, or restore under another name", k.Name))
+		return cmp.Or(CheckUsable(own), errs.Errorf(errs.BadRequest, "key %q already exists; set force to add the backup's newer versions to it, or restore under another name", k.Name))
 	}
 	return CheckUsable(own)
 }

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -46,7 +47,7 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 
 // checkRewrapOptions validates the nonce, and the padding schemes under the names that they have in a rewrap.
 func (it *Item) checkRewrapOptions(k *keystate.Key) error {
-	return errs.First(
+	return cmp.Or(
 		it.checkNoNonce(),
 		errs.InField("decrypt_padding_scheme", checkPadding(k, it.DecryptPadding)),
 		errs.InField("encrypt_padding_scheme", checkPadding(k, it.EncryptPadding)),

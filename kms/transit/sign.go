@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/client/algname"
@@ -84,11 +85,11 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			if o, err = opts.parse(c, k); err != nil {
 				return err
 			}
-			return errs.First(blamePrehashed(k.Type, o, o.CheckSign(k.Type)), opts.checkAuditClaims(k, batch))
+			return cmp.Or(blamePrehashed(k.Type, o, o.CheckSign(k.Type)), opts.checkAuditClaims(k, batch))
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("input", "sign")
-			if err = errs.First(err, checkContext(k, it.Context)); err != nil {
+			if err = cmp.Or(err, checkContext(k, it.Context)); err != nil {
 				return r, audited, err
 			}
 			audited[0] = input

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -126,7 +127,7 @@ func (s *Service) createToEncrypt(ctx context.Context, c *node.Call, ref KeyRef,
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Create, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		a.Note("upsert", "true")
-		if err := errs.First(checkUpsertAllowed(c, ref), checkBatch(items, batch)); err != nil {
+		if err := cmp.Or(checkUpsertAllowed(c, ref), checkBatch(items, batch)); err != nil {
 			return nil, err
 		}
 		k, err := keyToEncrypt(ref.Name, c.View.FirstVersion(mount, ref.Name), opts, items)
@@ -157,7 +158,7 @@ func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (
 	if err != nil {
 		return k, err
 	}
-	if err := errs.First(checkKeyName(name), requireEncryption("encryption")(&k)); err != nil {
+	if err := cmp.Or(checkKeyName(name), requireEncryption("encryption")(&k)); err != nil {
 		return k, err
 	}
 	check := func(it Item) error {

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -49,7 +50,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("input", "verify")
-			if err = errs.First(err, checkContext(k, it.Context)); err != nil {
+			if err = cmp.Or(err, checkContext(k, it.Context)); err != nil {
 				return r, audited, err
 			}
 			audited[0] = input

@@ -1,6 +1,7 @@
 package wrapping
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -91,7 +92,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 			err = errAccessor
 		}
 		s.node.Refresh(c)
-		return errs.First(s.node.AwaitBarrier(ctx, c), err)
+		return cmp.Or(s.node.AwaitBarrier(ctx, c), err)
 	}
 	return err
 }

@@ -64,7 +64,7 @@ func tokenRequestOf(o *rest.OAuthRequest) (req *oauth.TokenRequest, err error) {
 	case wire.GrantRefreshToken:
 		req.RefreshToken, err = tokenToExchange(form["refresh_token"])
 	}
-	return req, errs.First(err, refuseNearMisses(form, req))
+	return req, cmp.Or(err, refuseNearMisses(form, req))
 }
 
 // refuseNearMisses refuses misspellings of scope and resource, such as scopes, scope[] and aud, unless

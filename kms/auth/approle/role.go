@@ -1,6 +1,7 @@
 package approle
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -40,7 +41,7 @@ func (s *Service) readRole(c *node.Call, name string) (authstate.AppRole, error)
 		a.Record.Fields = map[string]string{"role": name}
 		r, _, err := s.findRole(c, name)
 		if r == nil {
-			return errs.First(err, errs.NotFound)
+			return cmp.Or[error](err, errs.NotFound)
 		}
 		role = *r
 		return nil

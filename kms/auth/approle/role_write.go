@@ -1,6 +1,7 @@
 package approle
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -41,7 +42,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 	old, storedName, noMount := s.findRole(c, name)
 	return s.putRole(ctx, c, node.Operation{Name: operation, Need: field.WriteCapability(c, old != nil)}, name, old, req, func() (*authstate.AppRole, error) {
 		if gate.LooksSecret(name) || noMount != nil {
-			return nil, errs.First(noMount, field.ErrSecretName)
+			return nil, cmp.Or(noMount, field.ErrSecretName)
 		}
 		return &authstate.AppRole{Name: storedName, RoleID: random.UUID()}, nil
 	})
@@ -56,7 +57,7 @@ func (s *Service) changeRole(ctx context.Context, c *node.Call, op node.Operatio
 	}
 	defer unlock()
 	old, _, noMount := s.findRole(c, name)
-	return s.putRole(ctx, c, op, name, old, req, func() (*authstate.AppRole, error) { return nil, errs.First(noMount, missing) })
+	return s.putRole(ctx, c, op, name, old, req, func() (*authstate.AppRole, error) { return nil, cmp.Or(noMount, missing) })
 }
 
 // putRole applies a request to a role and stores the result. If the role does not exist yet (old
@@ -91,7 +92,7 @@ func roleNotFound(name string) error {
 
 // apply validates a request and makes its changes to role.
 func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, role *authstate.AppRole, r *wire.AppRoleRequest) error {
-	err := errs.First(
+	err := cmp.Or(
 		setRoleID(c, role, r.RoleID),
 		field.SetBounds(&role.SecretCIDRs, "secret_id_bound_cidrs", r.SecretIDBoundCIDRs),
 		field.SetSeconds(&role.SecretTTL, "secret_id_ttl", r.SecretIDTTL),

@@ -1,6 +1,7 @@
 package certauth
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 
@@ -45,7 +46,7 @@ func changeOCSP(c *node.Call, m *mounts.Mount, r *authstate.CertRule, req *wire.
 	}
 	field.SetBool(&ocsp.FailOpen, req.OCSPFailOpen, true)
 	field.SetBool(&ocsp.QueryAll, req.OCSPQueryAllServers, true)
-	err := errs.First(
+	err := cmp.Or(
 		field.SetPatterns(&ocsp.Servers, "ocsp_servers_override", req.OCSPServersOverride),
 		field.SetSeconds(&ocsp.MaxAge, "ocsp_this_update_max_age", req.OCSPThisUpdateMaxAge),
 	)

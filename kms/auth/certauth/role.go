@@ -59,7 +59,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		if role.Cert != nil {
 			r = *role.Cert
 		}
-		if err := errs.First(changeOCSP(c, m, &r, &req), changeRule(&r, req)); err != nil {
+		if err := cmp.Or(changeOCSP(c, m, &r, &req), changeRule(&r, req)); err != nil {
 			return err
 		}
 		trusted, err := readAnchors(r.Certificate)
@@ -108,7 +108,7 @@ func changeRule(r *authstate.CertRule, req wire.CertRoleRequest) error {
 	if len(r.DisplayName) > maxDisplayName {
 		return field.Errorf("display_name", "display_name is limited to %d bytes", maxDisplayName)
 	}
-	if err := errs.First(
+	if err := cmp.Or(
 		field.SetPatterns(&r.Names, "allowed_names", req.AllowedNames),
 		field.SetPatterns(&r.CommonNames, "allowed_common_names", req.AllowedCommonNames),
 		field.SetPatterns(&r.DNSNames, "allowed_dns_sans", req.AllowedDNSSANs),

@@ -1,6 +1,8 @@
 package external
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -13,7 +15,7 @@ import (
 func (x *Method) Prepare(c *node.Call, rest string, check func(*Attempt)) error {
 	m, err := x.Mount(c, rest)
 	var a *Attempt
-	if err = errs.First(x.auth.CheckSpace(), err); err == nil {
+	if err = cmp.Or(x.auth.CheckSpace(), err); err == nil {
 		a = &Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m)}
 		if check(a); a.Failed() {
 			err = a.refuse()

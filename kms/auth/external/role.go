@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -79,7 +80,7 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 	op.Need = field.WriteCapability(c, old != nil)
 	_, err = x.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		if noMount != nil || gate.LooksSecret(name) {
-			return nil, errs.First(noMount, field.ErrSecretName)
+			return nil, cmp.Or(noMount, field.ErrSecretName)
 		}
 		noteRole(a, m, name)
 		r := authstate.ExternalRole{Name: m.RoleName(name)}

@@ -63,7 +63,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 	return s.Method.WriteConfig(ctx, c, "config", "config/write", policy.Update, func(a *gate.Admission, stored *authstate.ExternalConfig) error {
 		config := configOf(&req)
 		source, err := sourceOf(&req, config)
-		if err = errs.First(err, checkIssuers(config), checkConfig(&req, config)); err != nil {
+		if err = cmp.Or(err, checkIssuers(config), checkConfig(&req, config)); err != nil {
 			return err
 		}
 		i := s.newIssuer(config)
@@ -215,7 +215,7 @@ func checkPEM(req *wire.JWTAuthConfigRequest) error {
 		pairCAs = append(pairCAs, pair.JWKSCAPEM)
 	}
 
-	return errs.First(
+	return cmp.Or(
 		field.CheckPEM("jwt_validation_pubkeys", req.JWTValidationPubkeys...),
 		field.CheckPEM("oidc_discovery_ca_pem", req.OIDCDiscoveryCAPEM.Value),
 		field.CheckPEM("jwks_ca_pem", req.JWKSCAPEM.Value),

@@ -15,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/auth/internal/field"
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -72,7 +71,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 			return err
 		}
 		compiled := compile(&r)
-		if err := errs.First(compiled.err, checkRule(&r, compiled), checkMappings(r.Mappings), checkRedirectURIs(r.RedirectURIs)); err != nil {
+		if err := cmp.Or(compiled.err, checkRule(&r, compiled), checkMappings(r.Mappings), checkRedirectURIs(r.RedirectURIs)); err != nil {
 			return err
 		}
 		c.Warn(warningsOf(&r, compiled)...)
@@ -163,7 +162,7 @@ func change(r *authstate.JWTRule, req *wire.JWTRoleRequest) (err error) {
 		return field.Errorf("verbose_oidc_logging", "'verbose_oidc_logging' isn't supported, because it would log "+
 			"tokens; to see why a login was denied, read its audit record")
 	}
-	return errs.First(
+	return cmp.Or(
 		choose(&r.OIDC, "role_type", req.RoleType, "jwt", "oidc"), choose(&r.Glob, "bound_claims_type", req.BoundClaimsType, "string", "glob"),
 		field.SetSeconds(&r.MaxAge, "max_age", req.MaxAge),
 	)

@@ -1,6 +1,7 @@
 package kubeauth
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -51,7 +52,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 		if reviewer := savedtext.JWT(req.TokenReviewerJWT.Reveal()); reviewer != "" {
 			k.Reviewer = stored.Secret(reviewer)
 		}
-		if err := errs.First(s.checkConfig(k), checkReviewer(c, string(k.Reviewer))); err != nil {
+		if err := cmp.Or(s.checkConfig(k), checkReviewer(c, string(k.Reviewer))); err != nil {
 			return err
 		}
 		a.Note("host", k.Host)
@@ -82,7 +83,7 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if _, err := cl.client(k.CA); err != nil {
 		return field.Errorf("kubernetes_ca_cert", "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
 	}
-	return errs.First(field.CheckPEM("pem_keys", k.Keys...), field.CheckPEM("kubernetes_ca_cert", k.CA))
+	return cmp.Or(field.CheckPEM("pem_keys", k.Keys...), field.CheckPEM("kubernetes_ca_cert", k.CA))
 }
 
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.

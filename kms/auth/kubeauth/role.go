@@ -56,7 +56,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 			r.NamespaceSelector = req.BoundServiceAccountNamespaceSelector.Value
 		}
 		r.AliasNameSource = cmp.Or(strings.TrimSpace(req.AliasNameSource.Value), r.AliasNameSource)
-		if err := errs.First(
+		if err := cmp.Or(
 			field.SetPatterns(&r.Names, "bound_service_account_names", req.BoundServiceAccountNames),
 			field.SetPatterns(&r.Namespaces, "bound_service_account_namespaces", req.BoundServiceAccountNamespaces),
 		); err != nil {

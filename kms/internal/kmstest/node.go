@@ -1,6 +1,7 @@
 package kmstest
 
 import (
+	"cmp"
 	"path/filepath"
 	"testing"
 	"time"
@@ -10,7 +11,6 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/kms"
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -100,7 +100,7 @@ func (n *Node) AdvanceTime(d time.Duration) {
 		n.T.Fatal(err)
 	}
 	_, err = n.Core.Store.Propose(n.T.Context(), logentry.EncodeEntry(logentry.Part{Kind: logentry.PartCommand, Data: sealed}))
-	if err := errs.First(err, n.Core.Proposer.OpenEpoch(n.T.Context())); err != nil {
+	if err := cmp.Or(err, n.Core.Proposer.OpenEpoch(n.T.Context())); err != nil {
 		n.T.Fatal(err)
 	}
 }

@@ -38,7 +38,7 @@ func (n *Node) Confirm(c *Call) error {
 	if err != nil {
 		return err
 	}
-	return errs.First(c.stillUsable(v), c.stillMounted(v), c.stillApproved(v))
+	return cmp.Or(c.stillUsable(v), c.stillMounted(v), c.stillApproved(v))
 }
 
 // stillAllowed rechecks the caller, its policies and the call's conditions against the given view.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/audit"
@@ -33,7 +34,7 @@ func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 		a.Note("compromised", fmt.Sprintf("%s:v%d", c.View.Mounts().Label(v.Mount, v.Name), v.Number))
 	}
 	if closeErr := n.Record(a, err); closeErr != nil || err != nil && translate.Outcome(err) != audit.OutcomeRefused {
-		return c.unknownIfSpent(errs.First(closeErr, err))
+		return c.unknownIfSpent(cmp.Or(closeErr, err))
 	}
 	withheld := n.Confirm(c)
 	if withheld != nil && errs.Code(withheld) != errs.Code(err) {
@@ -41,7 +42,7 @@ func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 		rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, audit.OutcomeWithheld, errs.Code(withheld)
 		n.Audit.AppendLate(&rec)
 	}
-	return errs.First(withheld, err)
+	return cmp.Or(withheld, err)
 }
 
 // NoteSpentJWT records that the call has used up a single-use JWT. If the node then can't audit or send the response,

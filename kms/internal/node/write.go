@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -87,8 +88,8 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
 		return nil, err
 	}
-	if err := errs.First(checkAbandoned(ctx, began), n.confirmWrite(c)); err != nil {
-		return nil, errs.First(n.Record(a, err), err)
+	if err := cmp.Or(checkAbandoned(ctx, began), n.confirmWrite(c)); err != nil {
+		return nil, cmp.Or(n.Record(a, err), err)
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
@@ -157,7 +158,7 @@ func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
 	if n.NeedsLatest(c, err) { // err may be due to stale state; the request is retried on the latest state, and waits then
 		return err
 	}
-	return errs.First(n.AwaitBarrier(ctx, c), err)
+	return cmp.Or(n.AwaitBarrier(ctx, c), err)
 }
 
 // AbandonAfter is how long a write request must have waited before checkAbandoned may drop it

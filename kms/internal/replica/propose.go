@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -122,7 +123,7 @@ func (p *Proposer) Submit(ctx context.Context, n *state.Numbered) (machine.Appli
 // commit gives a command its sequence number and timestamp, encrypts it, submits it to raft and
 // waits for the result. Any sequence number or timestamp already in n is ignored.
 func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
-	if err := errs.First(p.replica.CheckClock(), p.replica.levelAllows(n.Command)); err != nil {
+	if err := cmp.Or(p.replica.CheckClock(), p.replica.levelAllows(n.Command)); err != nil {
 		return machine.Applied{}, err
 	}
 	if fault := p.store.LogFault(); fault != nil {

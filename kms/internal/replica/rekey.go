@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -41,7 +42,7 @@ func (p *Proposer) CommitRekey(ctx context.Context, d *seal.Draft, check func(*V
 		return errs.Sealed
 	}
 	now := p.replica.CheckedNow()
-	if err := errs.First(p.replica.levelAllows(&keystate.ResealKeys{}), p.replica.CheckClock(), p.replica.checkClockAfterJump(), check(v)); err != nil {
+	if err := cmp.Or(p.replica.levelAllows(&keystate.ResealKeys{}), p.replica.CheckClock(), p.replica.checkClockAfterJump(), check(v)); err != nil {
 		return err
 	}
 	entry, err := p.machine.RekeyEntry(d, now)

@@ -1,6 +1,7 @@
 package nodetest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"testing"
@@ -101,7 +102,7 @@ func TestAWithdrawnPublicKeyIsNotExported(t *testing.T) {
 		n.Succeeds(err)
 		c := n.RootCall("transit/export/public-key/" + name)
 		_, err = n.Transit.ExportPublicKey(c, ref, transit.VersionRange{InUse: true})
-		n.Succeeds(errs.First(err, tc.change(ref)))
+		n.Succeeds(cmp.Or(err, tc.change(ref)))
 		n.WantConfirm(c, name, tc.want)
 	}
 }
