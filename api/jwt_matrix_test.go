@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	local "github.com/signet-kms/signet/client/verify"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // This file crosses every entry point that accepts a JWT with every reason to reject one. An entry point must

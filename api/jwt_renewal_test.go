@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // Using a JWT up after its login ends no renewal. It must not hide a revocation or a compromise that follows.

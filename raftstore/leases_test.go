@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // fakeState is a state that consists only of its applied index.

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/api/apitest/link"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // linkedReplica returns a sole voter, which stays the leader on a busy machine, and a replica that it reaches through a link.

@@ -28,7 +28,7 @@ jobs:
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends cppcheck shellcheck
           micromamba create --yes --prefix "$RUNNER_TEMP/linters" --override-channels --channel conda-forge \
-            --file scripts/lint.d/requirements.txt
+            --file scripts/support/lint/requirements.txt
           echo "$RUNNER_TEMP/linters/bin" >>"$GITHUB_PATH"
       - run: ./scripts/lint --fast
       - run: ./scripts/lint --go

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // hookedBinary builds the server with the test hooks, once. An environment variable turns each

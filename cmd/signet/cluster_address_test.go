@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // A node never learns that the cluster has recorded its wrong cluster_addr, because the leader cannot reach it there.

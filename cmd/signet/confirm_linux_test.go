@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 // At a terminal, a person learns what a command would widen, replace or lose, and can stop it.

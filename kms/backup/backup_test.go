@@ -12,7 +12,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 func content() *Content {

@@ -108,7 +108,7 @@ func linkIntoCache(dir, cgo string, args []string) (string, error) {
 // HookTag is the build tag of the server with test hooks.
 const HookTag = "signet_testhook"
 
-// libcryptoTags equals libcrypto_tags in scripts/lib.sh, so that both share compiled packages.
+// libcryptoTags equals libcrypto_tags in scripts/support/lib.sh, so that both share compiled packages.
 const libcryptoTags = "libcrypto,netgo,osusergo"
 
 // withTags adds build tags to the arguments of go build, which reads only the last -tags.

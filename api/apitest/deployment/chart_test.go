@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/kube"
 )
 
-const chart = "../../../scripts/chart"
+const chart = "../../../scripts/support/chart"
 
 // allOptions sets every value of the chart to something other than its default.
 func allOptions() []string {

@@ -17,7 +17,7 @@ import (
 )
 
 // Each subtest tries a known attack on codes and refresh tokens, and shows that the rule against it
-// holds. For each, a patch in scripts/mutations.d removes that rule.
+// holds. For each, a patch in scripts/support/mutations removes that rule.
 func TestAttack(t *testing.T) {
 	t.Parallel()
 	// These subtests share a node, one after the other. Each has users of its own.

@@ -3,7 +3,7 @@
 //
 // The cheap recipes are ordinary tests: hvac, node-vault, and the requests of SPIRE, SOPS and
 // vault-rails as their sources make them. The recipes for the programs vault, terraform, sops and
-// spire-server are shell scripts in scripts/recipes.d, and run only with SIGNET_TEST_RECIPES=1.
+// spire-server are shell scripts in scripts/support/recipes, and run only with SIGNET_TEST_RECIPES=1.
 //
 // Every recipe also passes on a real Vault, which SIGNET_RECIPES_SERVER=vault selects. That shows
 // that a recipe expects nothing but Vault's behaviour. A step that differs by server says why.

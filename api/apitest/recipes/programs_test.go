@@ -74,12 +74,12 @@ func (s server) run(dir string, env []string, name string, args ...string) strin
 	return strings.TrimSpace(string(out))
 }
 
-// script runs a recipe of scripts/recipes.d in an empty directory.
+// script runs a recipe of scripts/support/recipes in an empty directory.
 func (s server) script(name string, env ...string) {
 	s.t.Helper()
 	root, err := daemon.ModuleRoot()
 	must(s.t, err)
-	s.run(s.t.TempDir(), env, "bash", filepath.Join(root, "scripts", "recipes.d", name+".sh"))
+	s.run(s.t.TempDir(), env, "bash", filepath.Join(root, "scripts", "support", "recipes", name+".sh"))
 }
 
 // needPrograms skips the test unless scripts are enabled and their programs are installed. It returns

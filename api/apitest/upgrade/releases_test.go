@@ -22,10 +22,10 @@ import (
 	"github.com/signet-kms/signet/api/apitest/fixture"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
-// releaseManifest is the manifest of a data directory written by an earlier release. scripts/releasedata
+// releaseManifest is the manifest of a data directory written by an earlier release. scripts/support/releasedata
 // generates it and documents the fields.
 type releaseManifest struct {
 	Version   string    `json:"version"`

@@ -1,4 +1,4 @@
-// Package loadgen is the load generator behind signet bench and scripts/benchmark. It calls one
+// Package loadgen is the load generator behind signet bench and scripts/support/benchmark. It calls one
 // function from many workers, optionally at a fixed rate, and records latencies and errors.
 //
 // It knows nothing about HTTP or Signet: the caller supplies the operation. A worker's operations

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/mount"
-	"github.com/signet-kms/signet/scripts/testtier"
+	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
 func wantBadRequest(t *testing.T, body object, err error, text string) {

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"regexp"
+	"syscall"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/scripts/support/testtier"
+)
+
+// A quick run fills every row and cleans up. It includes Vault if that is in PATH.
+func TestQuickRun(t *testing.T) {
+	t.Parallel()
+	testtier.SkipIfQuick(t, "it builds the daemon and puts load on it")
+	binary, err := daemon.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const script = "../../bench"
+	if _, err := os.Stat(script); err != nil { // makes go test notice a change
+		t.Fatal(err)
+	}
+	temporary := t.TempDir()
+	cmd := exec.Command(script, "--quick", "--binary", binary)
+	cmd.Env = append(os.Environ(), "TMPDIR="+temporary)
+	daemon.SignalOnParentExit(cmd, syscall.SIGTERM)
+	var progress bytes.Buffer
+	cmd.Stderr = &progress
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &progress)
+	}
+
+	want := []string{
+		"There was no `vault` in `PATH`",
+		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
+		`\| the console's first page of keys \| \d[\d,.]* \| \d\d \|`, // less than 100 KB
+		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
+		`\| Signet( \| [^|]+){4} \| \d+ of \d`,
+		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,
+		`\| 80 ms \| longest time without a signature \| [^|]+ \| \d`,
+	}
+	if _, err := exec.LookPath("vault"); err == nil {
+		want[0] = `\| ES256 sign \| \*\*\d`
+		want = append(want, `\| 80 ms \| until a write succeeds \| \*\*\d`)
+	}
+	for _, op := range allOperations() {
+		if op.on[0] == signet {
+			want = append(want, `\| `+regexp.QuoteMeta(op.name)+` \| [^|]+ \| \d`)
+		}
+	}
+	for _, pattern := range want {
+		if !regexp.MustCompile(pattern).Match(out) {
+			t.Errorf("no %s in\n%s", pattern, out)
+		}
+	}
+	if left, err := os.ReadDir(temporary); err != nil || len(left) > 0 {
+		t.Errorf("left behind: %v, %v", left, err)
+	}
+}
