@@ -1,9 +1,7 @@
 package members
 
 import (
-	"bytes"
 	"context"
-	"crypto/hmac"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -117,6 +115,7 @@ func (s *Service) handleAdmit(ctx context.Context, _ string, body []byte) ([]byt
 func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRequest) (*AdmitResponse, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replica.WriteTimeout)
 	defer cancel()
+
 	c, err := s.node.Begin(o)
 	if err != nil {
 		s.node.Reject(o, nil, err)
@@ -127,37 +126,17 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		s.node.Reject(o, nil, err)
 		return nil, err
 	}
-	if old := s.activeMember(req.NodeID); t.Standing() && old != nil && old.Incarnation != req.Incarnation {
+
+	old := s.activeMember(req.NodeID)
+	replacesOld := t.Standing() && old != nil && old.Incarnation != req.Incarnation
+	if replacesOld {
 		if err := s.removePredecessor(ctx, o, t, old); err != nil {
 			return nil, err
 		}
 	}
+
 	c.Caller = joinCaller(t)
-	var next *raftstore.MemberList
-	_, err = s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/admit", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
-		a.Note("node_id", req.NodeID)
-		a.Note("cluster_addr", req.Address)
-		membership, err := s.machine.Membership()
-		if err != nil {
-			return nil, err
-		}
-		if err := checkBuildLevel(membership, req); err != nil { // again, because the cluster's feature level can rise during the join
-			return nil, err
-		}
-		m, err := s.newMember(membership, t, req, spki)
-		if err != nil {
-			return nil, err
-		}
-		change := clusterstate.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation}
-		if t.Standing() {
-			change.Node = req.NodeID
-			if old := membership.Member(req.NodeID); old != nil && old.Awaited {
-				a.Note("replaces", old.Incarnation)
-			}
-		}
-		next = membership.With(m)
-		return s.membershipCommand(next, change)
-	})
+	list, err := s.commitMember(ctx, c, t, req, spki)
 	if err != nil {
 		return nil, err
 	}
@@ -165,18 +144,68 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		return nil, err
 	}
 	s.store.Leases().MembersChanged()
+
+	return s.admitResponse(list, t, req, spki)
+}
+
+// commitMember adds the node to the member list, marks its join token as used, and returns the new list.
+func (s *Service) commitMember(
+	ctx context.Context, c *node.Call, t *clusterstate.JoinToken, req *AdmitRequest, spki []byte,
+) (*raftstore.MemberList, error) {
+	var next *raftstore.MemberList
+	op := node.Operation{Name: "sys/storage/raft/admit", Need: policy.Update}
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		a.Note("node_id", req.NodeID)
+		a.Note("cluster_addr", req.Address)
+
+		membership, err := s.machine.Membership()
+		if err != nil {
+			return nil, err
+		}
+		// The cluster's feature level may have risen since checkAdmit.
+		if err := checkBuildLevel(membership, req); err != nil {
+			return nil, err
+		}
+		m, err := s.newMember(membership, t, req, spki)
+		if err != nil {
+			return nil, err
+		}
+
+		change := clusterstate.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation}
+		if t.Standing() {
+			change.Node = req.NodeID
+			if old := membership.Member(req.NodeID); old != nil && old.Awaited {
+				a.Note("replaces", old.Incarnation)
+			}
+		}
+
+		next = membership.With(m)
+		return s.membershipCommand(next, change)
+	})
+	return next, err
+}
+
+// admitResponse issues the new member's certificate, and proves to the node that this cluster knows its join token.
+func (s *Service) admitResponse(
+	list *raftstore.MemberList, t *clusterstate.JoinToken, req *AdmitRequest, spki []byte,
+) (*AdmitResponse, error) {
 	v := s.replica.View()
 	if v == nil {
 		return nil, errs.Sealed
 	}
-	cert, err := clusterca.SignMember(next.CA, v.Membership.CAKey, req.NodeID, spki)
+
+	cert, err := clusterca.SignMember(list.CA, v.Membership.CAKey, req.NodeID, spki)
 	if err != nil {
 		return nil, err
 	}
-	body, err := next.Marshal()
-	out := &AdmitResponse{Certificate: cert, Roster: body}
+	roster, err := list.Marshal()
+	if err != nil {
+		return nil, err
+	}
+
+	out := &AdmitResponse{Certificate: cert, Roster: roster}
 	out.Proof = out.proof(t.Hash, req)
-	return out, err
+	return out, nil
 }
 
 // joinCaller names the holder of a join token in audit records.
@@ -184,38 +213,37 @@ func joinCaller(t *clusterstate.JoinToken) policy.Caller {
 	return policy.Caller{Root: true, DisplayName: "join-token-" + t.ID}
 }
 
-func checkBuildLevel(list *raftstore.MemberList, req *AdmitRequest) error {
-	if req.Level >= list.Level {
-		return nil
-	}
-	return errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, but node %s supports only levels up "+
-		"to %d: upgrade it to the version that the other nodes run", list.Level, req.NodeID, req.Level)
-}
-
-func (s *Service) errOtherData(nodeID string) error {
-	return fmt.Errorf("%w: node %s is already in the cluster with a different data directory; %s",
-		errs.BadRequest, nodeID, s.replacementAdvice(nodeID))
-}
-
 // newMember returns the entry of a node that is admitted now.
 func (s *Service) newMember(list *raftstore.MemberList, t *clusterstate.JoinToken, req *AdmitRequest, spki []byte) (raftstore.Member, error) {
 	m := raftstore.Member{
-		NodeID: req.NodeID, Incarnation: req.Incarnation, TLSKey: spki, Address: req.Address, APIAddress: req.APIAddress, Suffrage: t.Suffrage,
-		Rejoined: rejoined(list, req.NodeID, clock.Now().UnixNano()),
+		NodeID:      req.NodeID,
+		Incarnation: req.Incarnation,
+		TLSKey:      spki,
+		Address:     req.Address,
+		APIAddress:  req.APIAddress,
+		Suffrage:    t.Suffrage,
+		Rejoined:    rejoined(list, req.NodeID, clock.Now().UnixNano()),
 	}
-	switch old := list.Member(req.NodeID); {
-	case old == nil:
-	case !old.Removed && old.Incarnation != req.Incarnation: // another node with this id has just joined
+
+	old := list.Member(req.NodeID)
+	if idIsTaken(req, old) { // another node with this ID has joined since checkAdmit
 		return m, s.errOtherData(req.NodeID)
-	case !old.Removed: // a repeated join must not undo a promotion or demotion
-		m.Suffrage, m.RejoinIndex = old.Suffrage, old.RejoinIndex
+	}
+
+	// Neither a retried join nor a replacement may undo a promotion or demotion.
+	retried := old != nil && !old.Removed
+	if retried {
+		m.Suffrage = old.Suffrage
+		m.RejoinIndex = old.RejoinIndex
 		return m, nil
-	case list.Level >= stored.PlatformLevel:
+	}
+	if old != nil && list.Level >= stored.PlatformLevel {
 		m.RejoinIndex = s.store.Indexes().Applied
-		if old.Awaited && t.Standing() { // nor must a replacement
+		if old.Awaited && t.Standing() {
 			m.Suffrage = old.Suffrage
 		}
 	}
+
 	if m.Suffrage == raftstore.Voter {
 		return m, checkVoterLimit(list, req.NodeID)
 	}
@@ -244,54 +272,4 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 		return errs.Errorf(errs.InvalidCredentials, "node %s was removed from the cluster while it was joining", req.NodeID)
 	}
 	return translate.Error(s.store.AddReplica(ctx, req.NodeID))
-}
-
-// checkAdmit validates a join request and returns its join token and the joining node's public key.
-// It checks the token first, so that a caller with an invalid token learns only that the token is
-// invalid.
-func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.JoinToken, []byte, error) {
-	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not valid: it is unknown, expired, already "+
-		"used, or for another node ID; create a new one with 'signet operator raft join-token NODE_ID'")
-	t := c.View.JoinToken(req.TokenID)
-	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || !t.Standing() && t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.View.Time) ||
-		t.Used != "" && t.Used != req.Incarnation {
-		return nil, nil, refused
-	}
-	if !memberID.MatchString(req.Incarnation) {
-		return nil, nil, fmt.Errorf("%w: the join request has a missing or invalid incarnation (the ID of the node's "+
-			"data directory)", errs.BadRequest)
-	}
-	membership, err := s.machine.Membership()
-	if err != nil {
-		return nil, nil, err
-	}
-	switch m := membership.Member(req.NodeID); {
-	case t.Standing():
-		if err := checkStanding(t, req, m); err != nil {
-			return nil, nil, err
-		}
-	case t.Used != "" && (m == nil || m.Removed || m.Incarnation != t.Used):
-		return nil, nil, refused // the member that used this token was removed or replaced
-	case m == nil:
-	case m.Removed && m.Incarnation == req.Incarnation:
-		return nil, nil, refused // the same incarnation means the removed node's old data, which even a new token cannot readmit
-	case !m.Removed && m.Incarnation != req.Incarnation:
-		return nil, nil, s.errOtherData(req.NodeID)
-	}
-	if err := raftstore.CheckAddress(req.Address); err != nil {
-		return nil, nil, fmt.Errorf("%w: cluster_addr: %w", errs.BadRequest, err)
-	}
-	if err := CheckAPIAddress(req.APIAddress); err != nil {
-		return nil, nil, err
-	}
-	spki, err := clusterca.ReadRequest(req.CSR, req.NodeID)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", errs.BadRequest, err)
-	}
-	// A node that missed the response retries with the same key. A different key indicates an
-	// impostor who saw the original request.
-	if m := membership.Member(req.NodeID); m != nil && m.Incarnation == req.Incarnation && !bytes.Equal(m.TLSKey, spki) {
-		return nil, nil, refused
-	}
-	return t, spki, checkBuildLevel(membership, req)
 }

@@ -93,22 +93,6 @@ func FoundWith(t *clusterstate.JoinToken, genesis *state.Genesis, first *raftsto
 	return mintJoinToken(t, first.CA)
 }
 
-// checkStanding returns errs.InvalidCredentials unless the standing token t admits a node. m is the
-// member with its id, or nil. The caller has proved that it holds t, so it may learn why not.
-func checkStanding(t *clusterstate.JoinToken, req *AdmitRequest, m *raftstore.Member) error {
-	current := m != nil && m.Incarnation == req.Incarnation
-	switch {
-	case !slices.Contains(t.Nodes, req.NodeID):
-		return errs.Errorf(errs.InvalidCredentials, "the standing join token %s is not for this node: it never "+
-			"listed the node's ID, or an operator has since removed the node; create a new token with "+
-			"'signet operator raft join-token --standing NODE_ID'", t.ID)
-	case current && m.Removed, !current && slices.Contains(t.Admitted, req.Incarnation): // the latter may be a recorded request
-		return errs.Errorf(errs.InvalidCredentials, "this data directory belongs to a node that was removed or "+
-			"replaced: to rejoin, start the node with an empty data directory")
-	}
-	return nil
-}
-
 // awaited reports whether a standing join token lists the node.
 func (s *Service) awaited(nodeID string) bool {
 	v := s.replica.View()

@@ -53,10 +53,10 @@ func (s *Service) checkSilent(ctx context.Context, m *raftstore.Member, silence 
 	if err != nil {
 		return err
 	}
-	// Only members in raft's configuration are polled. Any other was left by an interrupted join or removal.
-	silent := !inRaft || slices.ContainsFunc(*polled, func(h memberHealth) bool {
-		return h.NodeID == m.NodeID && h.Incarnation == m.Incarnation && h.Status == nil && h.LastContact >= silence
-	})
+
+	// The leader polls only the members in Raft's configuration. Any other was left by an interrupted join or removal.
+	silent := !inRaft || silentFor(*polled, m, silence)
+
 	ctx, cancel := context.WithTimeout(ctx, lastCall)
 	defer cancel()
 	if silent && s.replica.StatusOf(ctx, m.NodeID, false) == nil {
@@ -64,6 +64,15 @@ func (s *Service) checkSilent(ctx context.Context, m *raftstore.Member, silence 
 	}
 	return errs.Errorf(errs.BadRequest, "node %s is already in the cluster with a different data directory, and can "+
 		"be replaced only after it has been unreachable for %v; stop the old node, and wait", m.NodeID, silence)
+}
+
+// silentFor reports whether the polls show that m hasn't responded for the given time. A member that hasn't been
+// polled yet isn't silent.
+func silentFor(polled []memberHealth, m *raftstore.Member, silence time.Duration) bool {
+	return slices.ContainsFunc(polled, func(h memberHealth) bool {
+		sameNode := h.NodeID == m.NodeID && h.Incarnation == m.Incarnation
+		return sameNode && h.Status == nil && h.LastContact >= silence
+	})
 }
 
 // removeSilent removes a member on the leader's own judgement, with the audit records of RemoveMember.
