@@ -24,8 +24,8 @@
 //	zero      An explicit 0, "", or [] is a value of its own. Otherwise it means the same as an absent field.
 //	hmac      The audit log contains only an HMAC of the value, or of each value of a map. A wire.Secret needs no tag.
 //
-// The widens tag says which changes may allow more than before. Without the tag, every change counts as widening, so
-// forgetting it is safe. Defaults are filled in before values are compared. The tag starts with one of these rules:
+// The widens tag says which changes may allow more than before. Without the tag, [Field.Widened] counts every
+// change as widening. Defaults are filled in before values are compared. The tag starts with one of these rules:
 //
 //	never   No change widens access.
 //	up      A larger number, or a later value of the enum, widens access.
@@ -44,6 +44,10 @@
 //
 // For example, a maximum lifetime for which 0 means unlimited has widens:"up unset=any", and a list of allowed
 // addresses that allows every address when it is empty has widens:"add unset=any".
+//
+// On a login role, the second word also makes a field a binding, which is a condition that a login must meet. Signet
+// warns when a binding is loosened, and may stop renewals when one is tightened. A field without that word gets
+// neither, so TestEveryRoleFieldIsABindingOrExempt in kms/auth fails until you have classified a new field.
 //
 // # Descriptions
 //
