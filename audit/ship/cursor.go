@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/atomicfile"
 )
 
 // savePeriod spaces the syncs of a cursor, which share a disk with the log. A crash repeats at most
@@ -62,17 +63,7 @@ func readCursor(dir fs.FS, sink string) (m mark, err error) {
 // writeCursor replaces a cursor atomically. The directory is not synced: an older cursor only
 // repeats records.
 func writeCursor(dir *os.Root, sink string, m mark) error {
-	temporary := "." + cursorName(sink)
-	_ = dir.Remove(temporary) // if this fails, so does O_EXCL
-	f, err := dir.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(m.encode())
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return dir.Rename(temporary, cursorName(sink))
+	return atomicfile.WriteIn(dir, cursorName(sink), []byte(m.encode()))
 }
 
 // Holds returns the function for audit.Options.HeldBy, or nil if no sink has Hold. It reads the

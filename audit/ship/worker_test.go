@@ -68,7 +68,7 @@ func TestUnusableCursorStartsOver(t *testing.T) {
 
 func TestDeliveryContinuesIfTheCursorCannotBeSaved(t *testing.T) {
 	f := setup(t, audit.Options{})
-	must(t, os.MkdirAll(filepath.Join(f.o.Audit.Dir, "."+cursorName("s"), "x"), 0o700))
+	must(t, os.MkdirAll(filepath.Join(f.o.Audit.Dir, cursorName("s")+".new", "x"), 0o700))
 	url, got := serve(t, accept)
 	f.prepare(Sink{Kind: HTTP, Target: url})
 	must(t, f.drive())

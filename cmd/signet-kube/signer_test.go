@@ -147,7 +147,7 @@ func TestNothingStaleIsLeftOnAFullDisk(t *testing.T) {
 	r.await("/readyz", "200")
 	blocked := []string{r.path("state", publicKeysFile+".new"), r.path("state", keyIDsFile+".new")}
 	for _, path := range blocked {
-		must(t, os.Mkdir(path, 0o700))
+		must(t, os.MkdirAll(path+"/in-the-way", 0o700))
 	}
 	r.post("transit/keys/box/rotate", nil)
 	r.post("transit/keys/sa/rotate", nil)
@@ -159,7 +159,7 @@ func TestNothingStaleIsLeftOnAFullDisk(t *testing.T) {
 		t.Error("the compromised key is still saved")
 	}
 	for _, path := range blocked {
-		must(t, os.Remove(path))
+		must(t, os.RemoveAll(path))
 	}
 	r.awaitStatus("signet:v2:", "ok")
 	r.await("/readyz", "200")

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/signet-kms/signet/kms/atomicfile"
 )
 
 const (
@@ -83,16 +85,11 @@ func (s *Service) save() {
 	}
 }
 
-// writeState replaces the file atomically. A power cut may bring the previous one back.
+// writeState replaces the file atomically.
 func writeState(path string, state saved) error {
-	temp := path + ".new"
-	_ = os.Remove(temp) // left by a crash; if it stays, the next line fails
-	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	text, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(state), f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(temp))
-	}
-	return os.Rename(temp, path)
+	return atomicfile.Write(path, append(text, '\n'))
 }

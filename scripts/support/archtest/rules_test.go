@@ -15,7 +15,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
-	{"standard library only", "audit/operation kms/detach"},
+	{"standard library only", "audit/operation kms/detach kms/atomicfile"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
@@ -23,7 +23,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
 		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/servercmd cmd/signet/commands/offline cmd/signet/buildinfo",
-		to: "api kms raftstore audit seal", toExcept: "kms/profile kms/settings seal/pgp audit/operation",
+		to: "api kms raftstore audit seal", toExcept: "kms/profile kms/settings kms/atomicfile seal/pgp audit/operation",
 	},
 	{
 		reason: "the daemon and its configuration know no flags, prompts, or terminal output",
@@ -54,7 +54,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/profile kms/backup", to: "kms/clock raftstore seal audit"},
 	{reason: "raft carries bytes", from: "raftstore", to: "kms seal audit"},
 	{reason: "the seal works before anything else is open", from: "seal", to: "kms raftstore audit", toExcept: "kms/detach"},
-	{reason: "the audit log can be read without a node", from: "audit", to: "kms raftstore seal", toExcept: "kms/detach"},
+	{reason: "the audit log can be read without a node", from: "audit", to: "kms raftstore seal", toExcept: "kms/detach kms/atomicfile"},
 }
 
 // restricted lists identifiers that only some files may use.
