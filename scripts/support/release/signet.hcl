@@ -1,9 +1,8 @@
-# This node accepts connections only from this machine. It stores its data in /var/lib/signet.
-# All settings are described in /usr/share/doc/signet/docs/configuration.md
-# Check your changes before you restart the node:
-#   sudo -u signet signet server --config /etc/signet/signet.hcl --check
+# A node that answers on this machine alone. Its data is in /var/lib/signet.
+# Every field: /usr/share/doc/signet/docs/configuration.md
+# Before a restart: sudo -u signet signet server --config /etc/signet/signet.hcl --check
 #
-# Each node of a cluster needs a unique ID. Set it before the first start, because you can't change it later.
+# A cluster names its nodes: choose a name before the first start, since it stays.
 # node_id = "n1"
 
 listener "tcp" {
@@ -11,7 +10,7 @@ listener "tcp" {
   tls_disable = true
 }
 
-# To accept connections from other machines, or to form a cluster, replace the listener above with these lines:
+# For other machines, and for a cluster, in place of the above:
 #
 # listener "tcp" {
 #   address       = "0.0.0.0:8200"
