@@ -2,7 +2,6 @@ package settings
 
 import (
 	"reflect"
-	"slices"
 	"testing"
 	"time"
 
@@ -103,21 +102,5 @@ func TestWideningRules(t *testing.T) {
 		if forward, back := f.Widened(tt.a, tt.b), f.Widened(tt.b, tt.a); forward != tt.forward || back != tt.back {
 			t.Errorf("%s between %v and %v: widens forward %t and back %t", tt.tag, tt.a, tt.b, forward, back)
 		}
-	}
-}
-
-func TestWidenedNamesNestedFields(t *testing.T) {
-	t.Parallel()
-	type rotation struct {
-		Period wire.Int `json:"period" widens:"up unset=any"`
-	}
-	type object struct {
-		Rate     int       `json:"rate" widens:"up"`
-		Owner    string    `json:"owner"`
-		Rotation *rotation `json:"rotation"`
-	}
-	got := Widened(object{2, "a", &rotation{wire.IntOf(1)}}, object{1, "b", nil})
-	if !slices.Equal(got, []string{"owner", "rotation.period"}) {
-		t.Errorf("got %v", got)
 	}
 }

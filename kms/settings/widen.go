@@ -7,24 +7,6 @@ import (
 	"strings"
 )
 
-// Widened compares two complete definitions of an object, and returns the names of the fields whose change may allow
-// more than before. A nested field has a name such as rotation.period.
-func Widened[T any](old, next T) []string {
-	return widened(reflect.TypeFor[T](), reflect.ValueOf(old), reflect.ValueOf(next), "")
-}
-
-func widened(t reflect.Type, old, next reflect.Value, prefix string) (names []string) {
-	for _, f := range Of(t) {
-		a, b := f.in(old), f.in(next)
-		if f.IsGroup() && f.Widens == "" {
-			names = append(names, widened(f.Type, a, b, prefix+f.Name+".")...)
-		} else if f.Widened(a.Interface(), b.Interface()) {
-			names = append(names, prefix+f.Name)
-		}
-	}
-	return names
-}
-
 // in returns the field's value in an object, or the zero value if a nil pointer is in the way.
 func (f Field) in(object reflect.Value) reflect.Value {
 	if object = reflect.Indirect(object); object.IsValid() {

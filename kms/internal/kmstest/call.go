@@ -54,7 +54,7 @@ func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
 	id := n.Role("shop", role)
 	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	c := n.Begin("POST", path, "127.0.0.1")
-	n.Succeeds(n.AppRole.AuthenticateApplication(c, id, secret))
+	n.Succeeds(n.AuthenticateApplication(c, id, secret))
 	return c
 }
 
@@ -86,4 +86,12 @@ type Hook struct {
 func (h *Hook) Err() error {
 	h.Before()
 	return h.Context.Err()
+}
+
+// AuthenticateApplication authenticates c with an application's credentials, as the HTTP layer does.
+func (n *Node) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
+	if err := n.AppRole.IdentifyApplication(c, roleID, secretID); err != nil {
+		return err
+	}
+	return n.Core.Reauthenticate(c)
 }
