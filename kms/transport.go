@@ -31,3 +31,6 @@ func SecretIDFrom(text string) SecretIDText { return credential.SecretIDFrom(tex
 // Quote formats a caller-supplied value for an error message. If the value looks like a secret that
 // was sent in the wrong field, Quote hides it.
 func Quote(word string) string { return stateerr.Quote(word) }
+
+// Listing is a kind of object that Core.ListDetails can list. Areas such as kms/transit make them.
+type Listing = node.Listing

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -101,33 +100,6 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 		return credential.Token{}, TokenInfo{}, err
 	}
 	return token, infoOf(&record, c.Now()), nil
-}
-
-// checkCreator refuses the callers that cannot create tokens.
-func checkCreator(c *node.Call) error {
-	switch {
-	case c.UseConsumed:
-		return errs.Errorf(errs.BadRequest, "restricted use token cannot generate child tokens: use a token without num_uses")
-	case c.Token.Batch() != nil:
-		return errBatchCreates
-	}
-	return nil
-}
-
-// checkSudo rejects the orphan and period options if they need sudo and the caller lacks it. As in
-// Vault, the error is "bad request" rather than "permission denied", since the caller could create
-// a token without those options.
-func (r *TokenRequest) checkSudo(c *node.Call, role *authstate.TokenRole) error {
-	switch {
-	case maySudo(c):
-	case r.Orphan && !r.OrphanPath && role == nil:
-		return errs.WithSubcode(wire.SubcodeNeedsSudo,
-			field.Errorf("no_parent", "root or sudo privileges required to create orphan token"))
-	case r.Period != 0 && (role == nil || role.Period == 0):
-		return errs.WithSubcode(wire.SubcodeNeedsSudo,
-			field.Errorf("period", "root or sudo privileges required to create periodic token"))
-	}
-	return nil
 }
 
 // applyRole merges a role's settings into the request. The role decides whether the token is an

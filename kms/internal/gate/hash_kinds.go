@@ -42,3 +42,7 @@ const (
 	// The values of settings, such as role IDs, match only for the same object and setting.
 	hashSetting = "setting"
 )
+
+// HashContext returns the kind under which an operation, such as "transit/decrypt", hashes the
+// context of a derived key. Contexts are guessable, so each operation has its own kind.
+func HashContext(operation string) string { return "context of " + operation }

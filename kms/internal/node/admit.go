@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -82,4 +83,13 @@ func (c *Call) anonymousSource() string {
 // gets the policy error instead, and so learns nothing about the resource.
 func (n *Node) Refuse(c *Call, op Operation, err error) error {
 	return n.Read(c, op, func(*gate.Admission) error { return err })
+}
+
+// denial returns the error for a request that the gate denied. If only a rule's wrapping limits
+// stand in the way, the error names them.
+func (c *Call) denial(need policy.Capability) error {
+	if limits, unmet := c.Caller.UnmetWrapping(c.Path, need, c.WrapTTL); unmet && c.Caller.Allow(c.Path, need) {
+		return errs.Errorf(errs.PermissionDenied, "permission denied: a policy requires response wrapping here, with an X-Vault-Wrap-TTL of %v", limits)
+	}
+	return errs.PermissionDenied
 }

@@ -200,48 +200,9 @@ func identityOf(v *replica.View, t *authstate.Token) (metadata map[string]string
 	return t.Meta, loginName
 }
 
-// Authority returns the hash of the token that must still exist when this call's command is
-// applied. Normally this is the caller's token. The result is nil if no token is required, as for a
-// login. For a batch token it is the encoded authstate.Batch.
-//
-// A limited-use token can run out of uses while its requests are still running. Clusters at
-// exhaustedLevel or above keep the token for a while, so those requests have time to finish. Older
-// clusters delete it at once, so there Authority returns the hash of the parent token, if any.
-func (c *Call) Authority() []byte {
-	switch {
-	case c.Token == nil:
-		return nil
-	case c.Token.Batch() != nil:
-		return c.Token.Batch().Encode()
-	case c.UseConsumed && c.View.Membership.Level < exhaustedLevel:
-		return c.Token.Parent
-	}
-	return c.Token.Hash
-}
-
-// Rights returns the revision of the policies that authorized the call. A write carries it in
-// state.Numbered, so that the state machine can detect a policy change in the meantime.
-func (c *Call) Rights() uint64 {
-	if c.Token == nil || c.authView.Membership.Level < exhaustedLevel {
-		return 0
-	}
-	return c.authView.Rights(c.Token)
-}
-
 // SetLogin authenticates the call with credentials that were already verified and rate limited.
 func (c *Call) SetLogin(l Login, t *authstate.Token, caller policy.Caller) {
 	c.Login, c.Token, c.authView, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
-}
-
-// spendLogin consumes one use of the credentials in c.Login. On error, the call becomes
-// unauthenticated.
-func (c *Call) spendLogin() error {
-	if err := c.Login.SpendUse(c); err != nil {
-		c.Token, c.Login, c.Caller = nil, nil, policy.Caller{}
-		return err
-	}
-	c.UseConsumed = true
-	return nil
 }
 
 // LimitToken counts an authenticated request, at most once, against the quotas of its token and

@@ -8,7 +8,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Read runs an operation that does not change replicated state: it checks policy, runs the
@@ -43,24 +42,4 @@ func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 		n.Audit.AppendLate(&rec)
 	}
 	return cmp.Or(withheld, err)
-}
-
-// NoteSpentJWT records that the call has used up a single-use JWT. If the node then can't audit or send the response,
-// the call fails with errs.OutcomeUnknown, because a retry would be rejected as a replay.
-func (c *Call) NoteSpentJWT() { c.spentJWT = true }
-
-// unknownIfSpent returns the error to report for a failure of the node. See [Call.NoteSpentJWT].
-func (c *Call) unknownIfSpent(failure error) error {
-	if !c.spentJWT {
-		return failure
-	}
-	return errs.Errorf(errs.OutcomeUnknown,
-		"the single-use token was used up, but Signet can't return the verification result (%s); do not accept the token", errs.Code(failure))
-}
-
-// NoteCompromised makes Finish name v in the audit record, if v was ever marked compromised.
-func (c *Call) NoteCompromised(v *keystate.KeyVersion) {
-	if v.State == keystate.Compromised || v.Compromised != 0 {
-		c.compromised = v
-	}
 }

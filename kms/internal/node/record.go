@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
@@ -116,4 +117,23 @@ func (c *Call) WarnUnrecorded(action string, err error) error {
 	}
 	c.Warn(action + " is done, but its outcome is not in the audit log yet: " + err.Error())
 	return nil
+}
+
+// Hash returns a keyed hash of a sensitive value, for the audit log. It returns "" if the value is
+// nil or the kind is empty.
+//
+// The key argument is only a name: that of the transit key, issuer or policy that the value belongs
+// to. Two hashes are comparable only if they were made with the same kind and name.
+func (n *Node) Hash(kind, key string, b []byte) string {
+	if b == nil || kind == "" {
+		return ""
+	}
+	return n.Gate.Hash(audit.Domain{Kind: kind, Key: key}, b)
+}
+
+// NoteCompromised makes Finish name v in the audit record, if v was ever marked compromised.
+func (c *Call) NoteCompromised(v *keystate.KeyVersion) {
+	if v.State == keystate.Compromised || v.Compromised != 0 {
+		c.compromised = v
+	}
 }

@@ -90,3 +90,14 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*auth
 	}
 	return after, nil
 }
+
+// spendLogin consumes one use of the credentials in c.Login. On error, the call becomes
+// unauthenticated.
+func (c *Call) spendLogin() error {
+	if err := c.Login.SpendUse(c); err != nil {
+		c.Token, c.Login, c.Caller = nil, nil, policy.Caller{}
+		return err
+	}
+	c.UseConsumed = true
+	return nil
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -183,4 +184,60 @@ func checkAbandoned(ctx context.Context, began time.Duration) error {
 		return nil
 	}
 	return errs.Errorf(errs.Busy, "the client disconnected before the write started; nothing was written")
+}
+
+// confirmWrite runs just before a write is proposed, and rechecks what the state machine cannot: a
+// role id and secret id in place of a token and, below state.MountCheckLevel, the mount and a console
+// session whose token is gone. An error for the mount satisfies errs.IsStale.
+func (n *Node) confirmWrite(c *Call) error {
+	if c.Login != nil {
+		return n.Confirm(c)
+	}
+	v := n.Replica.View()
+	if v == nil || v.Membership.Level >= state.MountCheckLevel && c.View.Membership.Level >= state.MountCheckLevel {
+		return nil
+	}
+	if c.Token != nil && !access.TokenAlive(v, cmp.Or(v.Token(c.Token.Hash), c.Token), c.Now()) {
+		return errs.InvalidToken
+	}
+	if err := c.stillMounted(v); err != nil {
+		return errs.Stale(err)
+	}
+	return nil
+}
+
+// Authority returns the hash of the token that must still exist when this call's command is
+// applied. Normally this is the caller's token. The result is nil if no token is required, as for a
+// login. For a batch token it is the encoded authstate.Batch.
+//
+// A limited-use token can run out of uses while its requests are still running. Clusters at
+// exhaustedLevel or above keep the token for a while, so those requests have time to finish. Older
+// clusters delete it at once, so there Authority returns the hash of the parent token, if any.
+func (c *Call) Authority() []byte {
+	switch {
+	case c.Token == nil:
+		return nil
+	case c.Token.Batch() != nil:
+		return c.Token.Batch().Encode()
+	case c.UseConsumed && c.View.Membership.Level < exhaustedLevel:
+		return c.Token.Parent
+	}
+	return c.Token.Hash
+}
+
+// Rights returns the revision of the policies that authorized the call. A write carries it in
+// state.Numbered, so that the state machine can detect a policy change in the meantime.
+func (c *Call) Rights() uint64 {
+	if c.Token == nil || c.authView.Membership.Level < exhaustedLevel {
+		return 0
+	}
+	return c.authView.Rights(c.Token)
+}
+
+// MountBasis returns the call's state.Numbered.Mount.
+func (c *Call) MountBasis() []byte {
+	if c.mount == nil || c.View.Membership.Level < state.MountCheckLevel {
+		return nil
+	}
+	return state.MountBasis(c.mount)
 }
