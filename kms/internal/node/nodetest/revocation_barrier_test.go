@@ -3,6 +3,7 @@ package nodetest
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -112,6 +113,7 @@ func TestNotFoundWaitsForRevocationBarrier(t *testing.T) {
 			return n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Token: credential.NewToken(nil)}, true)
 		},
 		"secret id by accessor": func(c *node.Call) error {
+			c.Path = "auth/approle/role/r/secret-id-accessor/destroy" // the path selects the mount
 			return n.AppRole.DestroySecretID(t.Context(), c, "r", approle.SecretIDRef{Accessor: "none"})
 		},
 		"key": func(c *node.Call) error {
@@ -122,7 +124,7 @@ func TestNotFoundWaitsForRevocationBarrier(t *testing.T) {
 	late := map[string]*node.Call{}
 	for name, revoke := range ops {
 		before := barriersPassed(t, n.Service)
-		if err := revoke(n.RootCall("x")); !node.IsMissing(err) {
+		if err := revoke(n.RootCall("x")); !strings.HasSuffix(errs.Code(err), "not_found") {
 			t.Errorf("%s: %v", name, err)
 		}
 		if barriersPassed(t, n.Service) == before {
