@@ -61,7 +61,7 @@ func TestBlockedApplication(t *testing.T) {
 	if _, _, err := n.Login(id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("login: %v", err)
 	}
-	if err := n.AppRole.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, secret); !errors.Is(err, errs.ApplicationBlocked) {
+	if err := n.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("Basic: %v", err)
 	}
 	if _, _, err := n.Login(id, "x"); !errors.Is(err, errs.InvalidCredentials) {
@@ -244,7 +244,7 @@ func TestQuotasByApplication(t *testing.T) {
 	basic := func() error {
 		c := n.LoginCall("127.0.0.1")
 		c.Path = authstate.LoginPath
-		err := n.AppRole.AuthenticateApplication(c, ids["b"], secrets["b"])
+		err := n.AuthenticateApplication(c, ids["b"], secrets["b"])
 		if err == nil {
 			err = n.Core.LimitToken(c)
 		}

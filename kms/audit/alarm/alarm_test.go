@@ -144,7 +144,7 @@ func TestNewNetworkIgnoresAFailedLoginWithAnotherCode(t *testing.T) {
 	n.logins(id, secret, "192.0.2.1")
 	n.after(2 * time.Hour)
 	c := n.Begin("POST", "jwt/introspect/acme", "198.51.100.1")
-	if n.AppRole.AuthenticateApplication(c, id, "wrong") == nil || c.RefusedApplication != "shop" {
+	if n.AuthenticateApplication(c, id, "wrong") == nil || c.RefusedApplication != "shop" {
 		t.Fatal("want a refusal that names the application")
 	}
 	n.Core.Reject(c.Origin, c, errs.Sealed) // as when the node seals before it has checked the latest state
@@ -244,7 +244,7 @@ func TestWrongAddress(t *testing.T) {
 	n.logins(id, secret, "192.0.2.1")
 	n.after(quiet, "cleared wrong_address role shop", "raised wrong_address role shop")
 	c := n.Begin("POST", "jwt/introspect/acme", "127.0.1.1")
-	n.Core.Reject(c.Origin, c, n.AppRole.AuthenticateApplication(c, id, secret))
+	n.Core.Reject(c.Origin, c, n.AuthenticateApplication(c, id, secret))
 	n.refused(3, token, "192.0.2.1")
 	n.after(0, "raised wrong_address role shop", "raised wrong_address token "+info.Accessor)
 }

@@ -139,12 +139,3 @@ func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) err
 	c.SetLogin(&login{service: s, roleID: roleID, secret: credential.SecretIDFrom(secretID)}, t, caller)
 	return nil
 }
-
-// AuthenticateApplication combines IdentifyApplication and [node.Node.Reauthenticate], for a
-// request without a body.
-func (s *Service) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
-	if err := s.IdentifyApplication(c, roleID, secretID); err != nil {
-		return err
-	}
-	return s.node.Reauthenticate(c)
-}

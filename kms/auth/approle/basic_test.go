@@ -27,7 +27,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	limited, limitedInfo := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	before := n.LastChange()
 	c := n.LoginCall("127.0.0.1")
-	if err := n.AppRole.AuthenticateApplication(c, id, unlimited); err != nil {
+	if err := n.AuthenticateApplication(c, id, unlimited); err != nil {
 		t.Fatal(err)
 	}
 	if c.Caller.Application != "web" || fmt.Sprint(c.Caller.Policies) != "[default more signer]" || c.Caller.Accessor != info.Accessor || c.Caller.Root || c.Caller.HasToken {
@@ -42,7 +42,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	}
 	made := tokens()
 	for left := 1; left >= 0; left-- {
-		if err := n.AppRole.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); err != nil {
+		if err := n.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); err != nil {
 			t.Fatal(err)
 		}
 		got := n.Core.Replica.View().SecretIDByAccessor("role", limitedInfo.Accessor)
@@ -50,7 +50,7 @@ func TestAuthenticateApplication(t *testing.T) {
 			t.Errorf("left: %+v", got)
 		}
 	}
-	if err := n.AppRole.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); !errors.Is(err, errs.InvalidCredentials) {
+	if err := n.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("one use too many: %v", err)
 	}
 	if tokens() != made {

@@ -108,7 +108,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 		if c1.RefusalFields["cause"] != c.cause {
 			t.Errorf("%s: recorded as %v, want %s", label, c1.RefusalFields, c.cause)
 		}
-		if err := n.AppRole.AuthenticateApplication(c2, c.id, c.secret); !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || c2.Caller.Policies != nil {
+		if err := n.AuthenticateApplication(c2, c.id, c.secret); !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || c2.Caller.Policies != nil {
 			t.Errorf("%s, Basic: %v", label, err)
 		}
 		if n.LastChange() != before {
@@ -168,7 +168,7 @@ func TestSecretIDNumUsesLimitsLogins(t *testing.T) {
 		all.Go(func() {
 			var err error
 			if i%4 == 0 {
-				err = n.AppRole.AuthenticateApplication(c, id, secret)
+				err = n.AuthenticateApplication(c, id, secret)
 			} else {
 				var token credential.Token
 				if token, _, err = n.AppRole.Login(context.Background(), c, kmstest.Credentials(id, secret)); err == nil {
@@ -244,7 +244,7 @@ func TestLoginFailsWithoutAuditIntent(t *testing.T) {
 	if _, _, err := n.AppRole.Login(t.Context(), c, kmstest.Credentials(id, secret)); !errors.Is(err, errs.AuditUnavailable) {
 		t.Fatalf("a login without its intent: %v", err)
 	}
-	if err := n.AppRole.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
+	if err := n.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
 		t.Fatalf("a use without its intent: %v", err)
 	}
 	n.Core.Replica.View().SecretIDs("role", func(s *authstate.SecretID) {

@@ -43,6 +43,14 @@ func (n *Node) LoginCall(remote string) *node.Call {
 	return n.Begin("POST", authstate.LoginPath, remote)
 }
 
+// AuthenticateApplication authenticates a call with a role ID and a secret ID, in the same steps as the HTTP layer.
+func (n *Node) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
+	if err := n.AppRole.IdentifyApplication(c, roleID, secretID); err != nil {
+		return err
+	}
+	return n.Core.Reauthenticate(c)
+}
+
 // BasicCall starts a request authenticated by a role id and secret id, as with HTTP Basic. It first
 // creates a role and an application, both named "shop". The application gets the policy "p", which
 // allows update on jwt/*.
@@ -54,7 +62,7 @@ func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
 	id := n.Role("shop", role)
 	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	c := n.Begin("POST", path, "127.0.0.1")
-	n.Succeeds(n.AppRole.AuthenticateApplication(c, id, secret))
+	n.Succeeds(n.AuthenticateApplication(c, id, secret))
 	return c
 }
 
