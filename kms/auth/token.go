@@ -112,7 +112,9 @@ func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*authstate.T
 			return nil, err
 		}
 	}
-	if t == nil || now != 0 && t.Expired(now) {
+
+	expired := t != nil && now != 0 && t.Expired(now)
+	if t == nil || expired {
 		if ref.Accessor != "" {
 			return nil, Malformed(errs.Errorf(errs.TokenNotFound, "invalid accessor"), "accessor", ref.flaw(c))
 		}

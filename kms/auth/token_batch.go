@@ -42,13 +42,16 @@ func (r *TokenRequest) wantsBatch(role *authstate.TokenRole) bool {
 
 // createBatchToken is CreateToken for a batch token. It writes only an audit record, so a request
 // that is repeated under an idempotency key gets another token.
-func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRequest, role *authstate.TokenRole) (credential.Token, TokenInfo, error) {
+func createBatchToken(
+	ctx context.Context, s *Service, c *node.Call, req TokenRequest, role *authstate.TokenRole,
+) (credential.Token, TokenInfo, error) {
 	var token credential.Token
 	var opened *authstate.Token
 	err := s.node.Read(c, node.Operation{Name: createTokenOperation, Need: policy.Update}, func(a *gate.Admission) error {
 		if _, _, err := c.Repeated(a); err != nil { // the key was used for a write
 			return err
 		}
+
 		unchanged := grantUnchanged(c, role)
 		if err := cmp.Or(checkCreator(c), unchanged(c), req.checkBatch(role)); err != nil {
 			return err
@@ -57,6 +60,7 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 			return err
 		}
 		c.Require(unchanged)
+
 		policies, err := grantable(c, &req, role)
 		if err != nil {
 			return err
@@ -67,14 +71,17 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 		if err := req.checkSudo(c, role); err != nil {
 			return err
 		}
+
 		// A role's period or explicit max TTL limits the token's TTL, and has no other effect.
 		record, err := newTokenRecord(c, &req, role, policies)
 		if err != nil {
 			return err
 		}
-		if token, opened, err = s.node.NewBatchToken(c, &record, ""); err != nil {
+		token, opened, err = s.node.NewBatchToken(c, &record, "")
+		if err != nil {
 			return err
 		}
+
 		c.Warn(missingPolicies(c, policies)...)
 		a.Record.Fields = map[string]string{}
 		noteBatchToken(a.Record.Fields, opened)
@@ -90,9 +97,11 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 }
 
 // grantUnchanged returns a check that the caller's policies, the role and the auth method's settings are
-// still those that allowed a new token. For a service token, the state machine checks them.
+// still those that allowed a new token (invariant 7: access is checked again at the end of a request).
+// For a service token, the state machine checks them.
 func grantUnchanged(c *node.Call, role *authstate.TokenRole) func(now *node.Call) error {
-	rights, method := c.View.Rights(c.Token), tokenMount(c)
+	rights := c.View.Rights(c.Token)
+	method := tokenMount(c)
 	return func(now *node.Call) error {
 		if tokenMount(now) != method {
 			return errs.Stale(errs.ChangedMeanwhile("auth method", method.Name()))
@@ -118,7 +127,8 @@ func (r *TokenRequest) checkBatch(role *authstate.TokenRole) error {
 	case r.Period != 0:
 		return field.Errorf("period", text, "period")
 	case role != nil && role.Uses != 0: // Vault issues a token here, and does not count its uses
-		return errs.Errorf(errs.BadRequest, text+", and the role %s sets token_num_uses: ask for type=service", "num_uses", stateerr.Quote(role.Name))
+		return errs.Errorf(errs.BadRequest, text+", and the role %s sets token_num_uses: ask for type=service",
+			"num_uses", stateerr.Quote(role.Name))
 	}
 	return nil
 }

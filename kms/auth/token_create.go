@@ -17,7 +17,6 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -51,7 +50,10 @@ const createTokenOperation = "auth/token/create"
 //
 // A token with a use limit cannot create tokens, since that would let it get around the limit.
 // Neither can a batch token.
-func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenRequest) (credential.Token, TokenInfo, error) {
+func (s *Service) CreateToken(
+	ctx context.Context, c *node.Call, req TokenRequest,
+) (credential.Token, TokenInfo, error) {
+	// The role can decide the token's type, so a write needs its latest version before it begins.
 	role := c.View.TokenRole(req.Role)
 	if req.Role != "" && !req.wantsBatch(role) {
 		if err := s.node.Fence(ctx, c); err != nil {
@@ -63,40 +65,38 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 	if req.wantsBatch(role) {
 		return createBatchToken(ctx, s, c, req, role)
 	}
+
 	token := credential.NewToken(c.View.Cluster.TokenKey)
 	var record authstate.Token
-	_, err := s.node.Write(ctx, c, node.Operation{Name: createTokenOperation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
-		if err := checkCreator(c); err != nil {
-			return nil, err
-		}
-		if req.Role != "" && role == nil {
-			return nil, errs.Errorf(errs.BadRequest, "unknown role %s: no token role has this name; to use an auth "+
-				"method's role, log in with that method", stateerr.Quote(req.Role))
-		}
-		policies, err := grantable(c, &req, role)
+	op := node.Operation{Name: createTokenOperation, Need: policy.Update}
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		policies, err := authorizeServiceToken(c, &req, role)
 		if err != nil {
 			return nil, err
 		}
-		if err := req.checkSudo(c, role); err != nil {
-			return nil, err
-		}
-		if record, err = newTokenRecord(c, &req, role, policies); err != nil {
+
+		record, err = newTokenRecord(c, &req, role, policies)
+		if err != nil {
 			return nil, err
 		}
 		record.Hash = token.Hash()
 		record.Accessor = authstate.AccessorFor(record.Hash, random.Text(8))
+
 		c.Warn(missingPolicies(c, policies)...)
-		a.Record.Fields = map[string]string{"new_accessor": record.Accessor, "new_policies": strings.Join(policies, ", ")}
+		a.Note("new_accessor", record.Accessor)
+		a.Note("new_policies", strings.Join(policies, ", "))
 		cmd := &authstate.CreateToken{Token: record}
 		if role != nil {
-			a.Record.Fields["role"], cmd.Basis = role.Name, stored.BasedOn(role)
+			a.Note("role", role.Name)
+			cmd.Basis = stored.BasedOn(role)
 		}
 		return cmd, nil
 	})
-	if err == nil {
-		err = s.node.ConfirmSecret(c, "token")
-	}
 	if err != nil {
+		return credential.Token{}, TokenInfo{}, err
+	}
+
+	if err := s.node.ConfirmSecret(c, "token"); err != nil {
 		return credential.Token{}, TokenInfo{}, err
 	}
 	return token, infoOf(&record, c.Now()), nil
@@ -112,9 +112,14 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 		warnings = append(warnings, "renewable is ignored: the tokens of this role cannot be renewed")
 	}
 	r.NotRenewable = r.NotRenewable || role.NotRenewable
-	if batch := r.Type == authstate.BatchType; r.Type != "" && r.wantsBatch(role) != batch && (batch || !r.SendsDefaults) {
+
+	asksForBatch := r.Type == authstate.BatchType
+	typeOverridden := r.Type != "" && r.wantsBatch(role) != asksForBatch
+	chosenByUser := asksForBatch || !r.SendsDefaults
+	if typeOverridden && chosenByUser {
 		warnings = append(warnings, "type is ignored: the role issues only "+role.TokenType+" tokens")
 	}
+
 	if r.Orphan && !role.Orphan {
 		warnings = append(warnings, "no_parent is ignored: the role doesn't set orphan, so the token has a parent")
 	}
@@ -122,12 +127,16 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 	if r.TTL == 0 {
 		r.TTL = clock.Seconds(role.TTL)
 	}
-	if role.Uses != 0 && (r.Uses == 0 || role.Uses < r.Uses) {
+
+	asksForMoreUses := r.Uses == 0 || r.Uses > role.Uses
+	if role.Uses != 0 && asksForMoreUses {
 		if r.Uses != 0 {
-			warnings = append(warnings, fmt.Sprintf("num_uses of %d is capped at the role's token_num_uses of %d", r.Uses, role.Uses))
+			warnings = append(warnings,
+				fmt.Sprintf("num_uses of %d is capped at the role's token_num_uses of %d", r.Uses, role.Uses))
 		}
 		r.Uses = role.Uses
 	}
+
 	lesser := func(requested *time.Duration, limit int64, label string) {
 		switch l := clock.Seconds(limit); {
 		case l == 0:
@@ -135,7 +144,9 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 			*requested = l
 		default:
 			*requested = min(*requested, l)
-			warnings = append(warnings, fmt.Sprintf("%s specified both during creation call and in role; using the lesser value of %d seconds", label, int64(*requested/time.Second)))
+			warnings = append(warnings, fmt.Sprintf(
+				"%s specified both during creation call and in role; using the lesser value of %d seconds",
+				label, int64(*requested/time.Second)))
 		}
 	}
 	lesser(&r.ExplicitMax, role.ExplicitMax, "Explicit max TTL")
@@ -189,7 +200,9 @@ func (r *TokenRequest) warnOfOverrides(c *node.Call, t *authstate.Token) {
 }
 
 // newTokenRecord describes the token that a request and its role yield, except for its hash and accessor.
-func newTokenRecord(c *node.Call, asked *TokenRequest, role *authstate.TokenRole, policies []string) (authstate.Token, error) {
+func newTokenRecord(
+	c *node.Call, asked *TokenRequest, role *authstate.TokenRole, policies []string,
+) (authstate.Token, error) {
 	req := new(*asked)
 	c.Warn(req.applyRole(role)...)
 	if err := req.check(policies); err != nil {
@@ -199,11 +212,19 @@ func newTokenRecord(c *node.Call, asked *TokenRequest, role *authstate.TokenRole
 	if err != nil {
 		return authstate.Token{}, err
 	}
+
 	now := c.Now()
 	t := authstate.Token{
-		Policies: policies, Meta: req.Meta, Path: createPath,
-		DisplayName: displayName(req.DisplayName), Created: now, TTL: int64(ttl / time.Second), Renewable: !req.NotRenewable && ttl != 0,
-		Period: int64(period / time.Second), ExplicitMax: int64(explicit / time.Second), Uses: req.Uses,
+		Policies:    policies,
+		Meta:        req.Meta,
+		Path:        createPath,
+		DisplayName: displayName(req.DisplayName),
+		Created:     now,
+		TTL:         int64(ttl / time.Second),
+		Renewable:   !req.NotRenewable && ttl != 0,
+		Period:      int64(period / time.Second),
+		ExplicitMax: int64(explicit / time.Second),
+		Uses:        req.Uses,
 		// A token inherits its creator's address binding, unless a role overrides it below.
 		BoundCIDRs: c.Token.BoundCIDRs,
 		// Even an orphan token belongs to its creator's application, so that blocking the
@@ -216,19 +237,23 @@ func newTokenRecord(c *node.Call, asked *TokenRequest, role *authstate.TokenRole
 		if role.PathSuffix != "" {
 			t.Path += "/" + role.PathSuffix
 		}
-		t.Role, t.BoundCIDRs = role.Name, role.BoundCIDRs
+		t.Role = role.Name
+		t.BoundCIDRs = role.BoundCIDRs
 	case req.OrphanPath:
 		t.Path = orphanPath
 	}
 	if ttl != 0 {
 		t.Expire = now + int64(ttl)
 	}
+
 	if !req.Orphan {
 		t.Parent = c.Token.Hash
 		if generation(c) >= maxGenerations {
-			return authstate.Token{}, errs.Errorf(errs.BadRequest, "the caller's token already has %d ancestors, which is the limit: create an orphan, or use a token higher in the chain", maxGenerations-1)
+			return authstate.Token{}, errs.Errorf(errs.BadRequest, "the caller's token already has %d ancestors, "+
+				"which is the limit: create an orphan, or use a token higher in the chain", maxGenerations-1)
 		}
 	}
+
 	asked.warnOfOverrides(c, &t)
 	return t, nil
 }
@@ -237,12 +262,15 @@ func newTokenRecord(c *node.Call, asked *TokenRequest, role *authstate.TokenRole
 // a root token that never expires.
 func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit time.Duration, err error) {
 	c.UsesMount(tokenMount(c))
-	ttl, period, explicit = field.WholeSeconds(req.TTL), min(field.WholeSeconds(req.Period), LongestTTL(tokenMount(c))), field.WholeSeconds(req.ExplicitMax)
+	ttl = field.WholeSeconds(req.TTL)
+	period = min(field.WholeSeconds(req.Period), LongestTTL(tokenMount(c)))
+	explicit = field.WholeSeconds(req.ExplicitMax)
+
 	switch {
 	case ttl != 0 || period != 0:
 	case !root:
 		ttl = defaultTTL(tokenMount(c))
-		if explicit > 0 { // cap the default at the explicit max TTL now, or the caller would be warned about a TTL it never requested
+		if explicit > 0 { // otherwise, grantTTL would warn about a TTL that the caller never requested
 			ttl = min(ttl, explicit)
 		}
 	case explicit != 0:
@@ -254,6 +282,7 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 	default:
 		return 0, 0, 0, nil
 	}
+
 	ttl, warnings := grantTTL(tokenMount(c), 0, ttl, field.WholeSeconds(req.Period), explicit, 0)
 	c.Warn(warnings...)
 	return ttl, period, explicit, nil

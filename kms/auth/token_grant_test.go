@@ -6,10 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/scripts/support/testtier"
 )
@@ -178,5 +181,101 @@ func TestGrantedPoliciesComeFromRoleOrCreator(t *testing.T) {
 	}
 	if given < rounds/50 {
 		t.Fatalf("only %d tokens were given: too few for a meaningful test", given)
+	}
+}
+
+// wantRejection checks that err contains the given words, or that it is nil if there are none.
+func wantRejection(t *testing.T, name string, err error, words string) {
+	t.Helper()
+	switch {
+	case words == "":
+		if err != nil {
+			t.Errorf("%s: unexpected error: %v", name, err)
+		}
+	case err == nil || !strings.Contains(err.Error(), words):
+		t.Errorf("%s: got error %v, want one with %q", name, err, words)
+	}
+}
+
+func emptyBatchToken() *authstate.Token {
+	return authstate.BatchToken(authstate.BatchContent(&authstate.Batch{}, &authstate.Token{}), make([]byte, 32))
+}
+
+func TestAuthorizeServiceToken(t *testing.T) {
+	t.Parallel()
+	periodic := &authstate.TokenRole{Period: 60}
+	for _, tc := range []struct {
+		name, caller string
+		request      TokenRequest
+		role         *authstate.TokenRole
+		want         string
+	}{
+		{"ordinary child", "plain", TokenRequest{}, nil, ""},
+		{"caller with a use limit", "limited", TokenRequest{}, nil, "num_uses"},
+		{"caller with a batch token", "batch", TokenRequest{}, nil, "batch tokens"},
+		{"unknown role", "sudo", TokenRequest{Role: "r"}, nil, "unknown role"},
+		{"policy that the caller lacks", "plain", TokenRequest{Policies: []string{"b"}}, nil, "subset of parent"},
+		{"root policy", "sudo", TokenRequest{Policies: []string{"root"}}, nil, "being root"},
+		{"orphan", "plain", TokenRequest{Orphan: true}, nil, "orphan token"},
+		{"orphan with sudo", "sudo", TokenRequest{Orphan: true}, nil, ""},
+		{"orphan through create-orphan", "plain", TokenRequest{Orphan: true, OrphanPath: true}, nil, ""},
+		{"orphan through a role", "plain", TokenRequest{Orphan: true}, &authstate.TokenRole{}, ""},
+		{"period", "plain", TokenRequest{Period: time.Hour}, nil, "periodic token"},
+		{"period with sudo", "sudo", TokenRequest{Period: time.Hour}, nil, ""},
+		{"period through a periodic role", "plain", TokenRequest{Period: time.Hour}, periodic, ""},
+		{"period through another role", "plain", TokenRequest{Period: time.Hour}, &authstate.TokenRole{}, "periodic"},
+	} {
+		c := callerOf(t, tc.caller == "sudo", "a")
+		c.UseConsumed = tc.caller == "limited"
+		c.Token = &authstate.Token{}
+		if tc.caller == "batch" {
+			c.Token = emptyBatchToken()
+		}
+
+		_, err := authorizeServiceToken(c, &tc.request, tc.role)
+		wantRejection(t, tc.name, err, tc.want)
+	}
+}
+
+func TestCheckBatch(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		name    string
+		request TokenRequest
+		role    *authstate.TokenRole
+		want    string
+	}{
+		{"TTL", TokenRequest{TTL: time.Hour}, nil, ""},
+		{"explicit maximum", TokenRequest{ExplicitMax: time.Hour}, nil, "explicit_max_ttl"},
+		{"use limit", TokenRequest{Uses: 1}, nil, "num_uses"},
+		{"period", TokenRequest{Period: time.Hour}, nil, "period"},
+		{"role with a use limit", TokenRequest{}, &authstate.TokenRole{Uses: 1}, "token_num_uses"},
+	} {
+		wantRejection(t, tc.name, tc.request.checkBatch(tc.role), tc.want)
+	}
+}
+
+func TestCheckRenewable(t *testing.T) {
+	t.Parallel()
+	onLastUse := &authstate.Token{Hash: []byte("caller"), Renewable: true, Expire: 1}
+	c := &node.Call{View: &replica.View{State: state.New()}, Token: onLastUse, UseConsumed: true}
+	login := &authstate.Token{Path: authstate.LoginPath, Meta: map[string]string{authstate.LoginRole: "r"}}
+
+	for _, tc := range []struct {
+		name      string
+		token     *authstate.Token
+		increment time.Duration
+		want      string
+	}{
+		{"renewable", &authstate.Token{Renewable: true, Expire: 1}, 0, ""},
+		{"batch token", emptyBatchToken(), 0, "batch tokens"},
+		{"login role restricted", login, 0, "log in again"},
+		{"token role deleted", &authstate.Token{Renewable: true, Expire: 1, Role: "r"}, 0, "could not be found"},
+		{"no expiry", &authstate.Token{Renewable: true}, 0, "never expires"},
+		{"not renewable", &authstate.Token{Expire: 1}, 0, "non-renewable"},
+		{"negative increment", &authstate.Token{Renewable: true, Expire: 1}, -time.Second, "negative"},
+		{"last use", onLastUse, 0, "last use"},
+	} {
+		wantRejection(t, tc.name, checkRenewable(c, tc.token, tc.increment), tc.want)
 	}
 }

@@ -52,7 +52,8 @@ func grantTTL(m *mounts.Mount, limit, requested, period, explicit, age time.Dura
 			warnings = append(warnings, fmt.Sprintf("period of %s exceeded the effective max_ttl of %s; period value is capped accordingly", period, longest))
 		}
 		ttl = min(period, longest)
-		if left = ttl; explicit > 0 {
+		left = ttl
+		if explicit > 0 {
 			left = explicit - age
 		}
 	}
@@ -90,25 +91,38 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	return describe(c, t), nil
 }
 
-func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token, increment time.Duration) (state.Command, error) {
+// checkRenewable decides whether t may be renewed at all. A token whose role is gone must expire (invariant 11:
+// anything that was revoked stays that way).
+func checkRenewable(c *node.Call, t *authstate.Token, increment time.Duration) error {
 	switch {
 	case t.Batch() != nil:
-		return nil, errBatchRenewed
+		return errBatchRenewed
 	case !t.Renewable && t.FromLogin():
-		return nil, errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because its role was deleted, "+
+		return errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because its role was deleted, "+
 			"or its role or auth method was restricted after the login; log in again")
 	case t.Role != "" && c.View.TokenRole(t.Role) == nil:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "original token role %s could not be found, not renewing", stateerr.Quote(t.Role))
+		return errs.Errorf(errs.TokenNotRenewable,
+			"original token role %s could not be found, not renewing", stateerr.Quote(t.Role))
 	case t.Expire == 0:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token never expires")
+		return errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token never expires")
 	case !t.Renewable:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token was created as "+
+		return errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token was created as "+
 			"non-renewable, or its role was deleted; get a new token")
 	case increment < 0:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: increment must not be negative")
+		return errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: increment must not be negative")
 	case c.LastUse() && t.ID() == c.Token.ID():
-		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: this request was the token's last use")
+		return errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: this request was the token's last use")
 	}
+	return nil
+}
+
+func (s *Service) renewal(
+	ctx context.Context, c *node.Call, t *authstate.Token, increment time.Duration,
+) (state.Command, error) {
+	if err := checkRenewable(c, t, increment); err != nil {
+		return nil, err
+	}
+
 	limits, err := s.renewalLimitsOf(c, t)
 	if err != nil {
 		return nil, err
@@ -118,7 +132,8 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 	if period := clock.Seconds(limits.period); asked != 0 && period != 0 && asked != period {
 		c.Warnf("increment is ignored: a periodic token is renewed for its period, %s", period)
 	}
-	if increment = asked; increment == 0 {
+	increment = asked
+	if increment == 0 {
 		increment = clock.Seconds(limits.ttl)
 	}
 	if t.IsSession() && increment > sessionIdleTTL { // a longer renewal would lift the idle limit
@@ -160,7 +175,8 @@ func (s *Service) renewalLimitsOf(c *node.Call, t *authstate.Token) (renewalLimi
 		return limits, nil
 	}
 	var r *Role
-	if limits.mount = t.LoginMount(c.View.Mounts()); limits.mount != nil && s.methods[limits.mount.Type] != nil {
+	limits.mount = t.LoginMount(c.View.Mounts())
+	if limits.mount != nil && s.methods[limits.mount.Type] != nil {
 		r, limits.basis = s.methods[limits.mount.Type].Role(c, limits.mount, t.Meta[authstate.LoginRole])
 	}
 	if r == nil || r.Application != t.Application {

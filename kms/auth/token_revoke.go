@@ -26,59 +26,77 @@ const NothingRevoked = "nothing was revoked: the token has expired, was revoked,
 // Errors: errs.BadRequest if no token is given, or a valid batch token. An unknown token is an error
 // (errs.TokenNotFound) only if ref is an accessor or orphan is true, and see TokenRef.MayBeGone.
 func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, orphan bool) error {
-	need := policy.Update
+	op := node.Operation{Name: "auth/token/revoke", Need: policy.Update}
 	if orphan {
-		need |= policy.Sudo
+		op.Need |= policy.Sudo
 	}
+
 	proposed := false
-	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/revoke", Need: need}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		if authstate.IsBatchAccessor(ref.Accessor) {
 			return nil, errBatchRevoked
 		}
+
 		t, err := s.resolve(c, ref)
 		if errors.Is(err, errs.TokenNotFound) {
 			t, err = s.resolveExpired(ctx, c, ref)
 		}
 		if errors.Is(err, errs.TokenNotFound) {
-			if ref.Accessor == "" && !orphan {
-				switch flaw := ref.flaw(c); {
-				case ref.Self:
-				case ref.Token.Reveal() == "":
-					return nil, errs.Errorf(errs.BadRequest, "missing token ID: send it in 'token'; if you have an "+
-						"accessor, use auth/token/revoke-accessor")
-				case flaw != "" && c.View.Cluster.Dev: // its root token has any form, and the status stays 204
-					c.WarnCoded(errs.Minor, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
-				case flaw != "":
-					c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
-				default:
-					c.WarnCoded(errs.Minor, wire.SubcodeAlreadyRevoked, "nothing was revoked: the token had already expired or been revoked")
-				}
-				return nil, nil // the token does not exist; revoking twice is not an error
-			}
-			if ref.MayBeGone && IsGone(err) {
-				c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, NothingRevoked)
-				return nil, nil
-			}
-			return nil, s.node.AfterBarrier(ctx, c, err)
+			return nil, s.revokeMissing(ctx, c, ref, orphan, err)
 		}
 		if err != nil {
 			return nil, err
 		}
+
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
 		if t.Batch() != nil {
 			return nil, errBatchRevoked
 		}
 		if c.View.Token(t.Hash) == nil {
-			return nil, nil // the token is already gone: below feature level 2, it is removed as soon as its last allowed use begins
+			return nil, nil // below feature level 2, a token is removed as soon as its last use begins
 		}
 		proposed = true
 		return &authstate.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil
 	})
-	if proposed && errors.Is(err, errs.TokenNotFound) { // another request revoked the token first; start over, to respond as for any missing token
+
+	// If another request revoked the token first, start over, to respond as for any missing token.
+	if proposed && errors.Is(err, errs.TokenNotFound) {
 		s.node.Refresh(c)
 		return s.RevokeToken(ctx, c, ref, orphan)
 	}
 	return err
+}
+
+// revokeMissing returns the outcome of revoking a token that doesn't exist: notFound, or nil with a warning. If it is
+// nil, Node.Write waits for the revocation barrier.
+func (s *Service) revokeMissing(ctx context.Context, c *node.Call, ref TokenRef, orphan bool, notFound error) error {
+	mustExist := ref.Accessor != "" || orphan
+	if mustExist {
+		if ref.MayBeGone && IsGone(notFound) {
+			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, NothingRevoked)
+			return nil
+		}
+		return s.node.AfterBarrier(ctx, c, notFound)
+	}
+
+	if ref.Self {
+		return nil
+	}
+	if ref.Token.Reveal() == "" {
+		return errs.Errorf(errs.BadRequest,
+			"missing token ID: send it in 'token'; if you have an accessor, use auth/token/revoke-accessor")
+	}
+
+	switch flaw := ref.flaw(c); {
+	case flaw == "":
+		c.WarnCoded(errs.Minor, wire.SubcodeAlreadyRevoked,
+			"nothing was revoked: the token had already expired or been revoked")
+	case c.View.Cluster.Dev: // a development root token can have any form, so the status stays 204
+		c.WarnCoded(errs.Minor, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
+	default:
+		c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
+	}
+	return nil
 }
 
 // resolveExpired finds a token even though it has expired by this node's clock. Such a token must

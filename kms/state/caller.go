@@ -7,33 +7,35 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// CheckCaller checks that the token that authorised a command is still valid. A write may be applied seconds after it was
-// authorised, and a revocation in between must stop it. A token that reached its use limit with this request is accepted.
+// CheckCaller checks that the token that authorized a command is still valid (invariant 7: a command has no effect if
+// its caller's token has been revoked or its policies have changed). A write may be applied seconds after it was
+// authorized. A token that reached its use limit with this request is accepted.
 //
-// This package cannot evaluate policies. If one of the token's policies has changed, the command is
-// refused with ErrStale, and the node that received the request authorises it again.
-//
-// Internal commands, logins, joins and commands written below feature level 1 carry no token and always pass.
-// Apply skips CheckCaller for a duplicate of an applied command, so a retry still gets its response even if the
-// caller has revoked its own token. The arguments are as in Numbered.
-// Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
+// Apply skips CheckCaller for a duplicate of an applied command, so a retry still gets its response even if the caller
+// has revoked its own token. The arguments are as in Numbered. Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
 func (s *State) CheckCaller(caller []byte, rights uint64) error {
-	if len(caller) == 0 {
+	if len(caller) == 0 { // an internal command, a login, a join, or a command from below feature level 1
 		return nil
 	}
+
 	application, policies, valid := s.callerOf(caller)
 	if !valid {
 		return stateerr.ErrCallerGone
 	}
+
 	if application != "" {
-		switch a, ok := s.ApplicationTree.Get([]byte(application)); {
-		case !ok:
+		a := s.Application(application)
+		if a == nil {
 			return stateerr.ErrCallerGone
-		case a.Blocked != 0:
+		}
+		if a.Blocked != 0 {
 			return stateerr.ErrApplicationBlocked
 		}
 	}
-	if rights != 0 && rights != s.PolicyRevision(policies) {
+
+	// This package can't evaluate policies. After ErrStale, the node that received the request authorizes it again.
+	policiesChanged := rights != 0 && rights != s.PolicyRevision(policies)
+	if policiesChanged {
 		return stateerr.ErrStale
 	}
 	return nil
@@ -49,11 +51,12 @@ func (s *State) callerOf(caller []byte) (application string, policies []string, 
 		}
 		return b.Application, b.Policies, s.batchAlive(b, s.Time, false)
 	}
+
 	t, ok := s.TokenTree.Get(caller)
 	if !ok {
 		return "", nil, false
 	}
-	return t.Application, t.Policies, t.Expire == 0 || s.Time < t.Expire
+	return t.Application, t.Policies, !t.PastExpiry(s.Time)
 }
 
 // NewBatch ties a new batch token, described by t, to the state s. appRole is the name of the role
@@ -84,28 +87,43 @@ func (s *State) recovered() int64 {
 // stored token, the caller must also check that its application is not blocked.
 func (s *State) BatchAlive(b *authstate.Batch, now int64) bool { return s.batchAlive(b, now, true) }
 
-// batchAlive holds every check of a batch token against the state, for requests and for Apply alike.
-// Only requests refuse the descendants of an orphaned session.
-func (s *State) batchAlive(b *authstate.Batch, now int64, request bool) bool {
-	if now >= b.Expire || s.Membership.Level < stored.VaultLevel || b.Generation != s.Generation || b.Recovered != s.recovered() {
+// batchAlive makes every check of a batch token against the state. The token isn't stored, so it is revoked through the
+// records that it names, and must not become valid when they are restored or recreated (invariant 11: anything that was
+// revoked stays that way).
+//
+// Apply passes false for rejectOrphanedSessions, because old logs must replay with the same result.
+func (s *State) batchAlive(b *authstate.Batch, now int64, rejectOrphanedSessions bool) bool {
+	expired := now >= b.Expire
+	unsupported := s.Membership.Level < stored.VaultLevel
+	restoredSince := b.Generation != s.Generation || b.Recovered != s.recovered()
+	if expired || unsupported || restoredSince {
 		return false
 	}
-	if uuid, _ := mounts.CutRoleName(b.AppRole); b.AppRole != "" {
-		if m := s.mounts.Live(uuid); m == nil || m.MoveID != b.MoveID {
+
+	if b.AppRole != "" {
+		uuid, _ := mounts.CutRoleName(b.AppRole)
+		method := s.mounts.Live(uuid)
+		if method == nil || method.MoveID != b.MoveID { // disabled or moved
 			return false
 		}
 	}
+
 	if b.Application != "" {
-		if a := s.Application(b.Application); a == nil || a.Created != b.ApplicationCreated {
+		a := s.Application(b.Application)
+		if a == nil || a.Created != b.ApplicationCreated { // deleted, and perhaps created again
 			return false
 		}
 	}
+
 	for hash := []byte(b.Parent); len(hash) != 0; {
-		t := s.Token(hash)
-		if t == nil || request && t.IsOrphanedSession() || t.Expire != 0 && now >= t.Expire {
+		ancestor := s.Token(hash)
+		if ancestor == nil || ancestor.PastExpiry(now) {
 			return false
 		}
-		hash = t.Parent
+		if rejectOrphanedSessions && ancestor.IsOrphanedSession() {
+			return false
+		}
+		hash = ancestor.Parent
 	}
 	return true
 }

@@ -5,8 +5,11 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A command is refused once its caller's token is revoked. Without that check, the command in this
@@ -196,5 +199,81 @@ func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 	m.ok(&clusterstate.Tick{})
 	if _, err := m.send(&Numbered{Proposal: []byte("b"), Caller: hash("b"), Command: &clusterstate.Tick{}}); err != nil {
 		t.Errorf("the last use of an hour: %v", err)
+	}
+}
+
+func TestCheckCaller(t *testing.T) {
+	t.Parallel()
+	s := New()
+	s.Time = 100
+	s.Membership.Level = stored.VaultLevel
+
+	applications := btree.Edit(new(btree.Batch), &s.ApplicationTree)
+	applications.Insert([]byte("shop"), &authstate.Application{})
+	applications.Insert([]byte("blocked"), &authstate.Application{Blocked: 1})
+	tokens := btree.Edit(new(btree.Batch), &s.TokenTree)
+	for hash, token := range map[string]*authstate.Token{
+		"valid":      {Expire: 101, Application: "shop"},
+		"expired":    {Expire: 100},
+		"exhausted":  {Uses: -1},
+		"of blocked": {Application: "blocked"},
+		"of deleted": {Application: "deleted"},
+		"child":      {Parent: []byte("expired")},
+		"session":    {Path: authstate.SessionPath},
+	} {
+		tokens.Insert([]byte(hash), token)
+	}
+
+	type batch = authstate.Batch
+	encode := func(b batch) string {
+		if b.Expire == 0 {
+			b.Expire = 101
+		}
+		return string(b.Encode())
+	}
+	rights := s.PolicyRevision(nil)
+	gone := stateerr.ErrCallerGone
+	disabled := &mounts.Mount{UUID: "disabled"}
+
+	for _, tc := range []struct {
+		name, caller string
+		rights       uint64
+		want         error
+	}{
+		{"no caller", "", 0, nil},
+		{"valid", "valid", rights, nil},
+		{"no policy revision", "valid", 0, nil},
+		{"last use", "exhausted", rights, nil},
+		{"revoked", "revoked", rights, gone},
+		{"expired", "expired", rights, gone},
+		{"application deleted", "of deleted", rights, gone},
+		{"application blocked", "of blocked", rights, stateerr.ErrApplicationBlocked},
+		{"policies changed", "valid", rights + 1, stateerr.ErrStale},
+
+		{"batch: valid", encode(batch{Parent: "valid", Application: "shop", AppRole: "web"}), rights, nil},
+		{"batch: malformed", encode(batch{}) + "x", rights, gone},
+		{"batch: expired", encode(batch{Expire: 100}), rights, gone},
+		{"batch: restored since", encode(batch{Generation: s.Generation + 1}), rights, gone},
+		{"batch: recovered since", encode(batch{Recovered: 1}), rights, gone},
+		{"batch: auth method moved", encode(batch{AppRole: "web", MoveID: "earlier"}), rights, gone},
+		{"batch: auth method disabled", encode(batch{AppRole: disabled.RoleName("web")}), rights, gone},
+		{"batch: application deleted", encode(batch{Application: "deleted"}), rights, gone},
+		{"batch: application recreated", encode(batch{Application: "shop", ApplicationCreated: 1}), rights, gone},
+		{"batch: application blocked", encode(batch{Application: "blocked"}), rights, stateerr.ErrApplicationBlocked},
+		{"batch: parent revoked", encode(batch{Parent: "revoked"}), rights, gone},
+		{"batch: grandparent expired", encode(batch{Parent: "child"}), rights, gone},
+		{"batch: orphaned session in an old log", encode(batch{Parent: "session"}), rights, nil},
+	} {
+		if err := s.CheckCaller([]byte(tc.caller), tc.rights); !errors.Is(err, tc.want) {
+			t.Errorf("%s: got error %v, want %v", tc.name, err, tc.want)
+		}
+	}
+
+	if s.BatchAlive(&batch{Expire: 101, Parent: "session"}, s.Time) {
+		t.Error("a request accepted the batch token of an orphaned session")
+	}
+	s.Membership.Level--
+	if s.BatchAlive(&batch{Expire: 101}, s.Time) {
+		t.Error("a request accepted a batch token below its feature level")
 	}
 }

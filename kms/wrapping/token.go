@@ -78,21 +78,28 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 			return nil, s.node.AfterBarrier(ctx, c, errAccessor)
 		}
 		if _, ours := ref.Token.WrappingExpiry(c.View.Cluster.TokenKey); !ours {
-			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, "nothing was revoked: the token is incomplete or not from this cluster")
+			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken,
+				"nothing was revoked: the token is incomplete or not from this cluster")
 		} else {
 			c.WarnCoded(errs.Minor, wire.SubcodeAlreadyRevoked,
 				"nothing was revoked: the wrapping token had already expired or been used")
 		}
 		return nil, nil
 	})
-	if proposed && errors.Is(err, errs.TokenNotFound) { // the token was used or expired meanwhile
-		if err = nil; ref.MayBeGone {
-			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, auth.NothingRevoked)
-		} else if ref.Accessor != "" {
-			err = errAccessor
-		}
-		s.node.Refresh(c)
-		return cmp.Or(s.node.AwaitBarrier(ctx, c), err)
+
+	goneMeanwhile := proposed && errors.Is(err, errs.TokenNotFound)
+	if !goneMeanwhile {
+		return err
 	}
-	return err
+
+	// The token was used or expired before the command was applied. That is an error only for an accessor.
+	var notFound error
+	switch {
+	case ref.MayBeGone:
+		c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, auth.NothingRevoked)
+	case ref.Accessor != "":
+		notFound = errAccessor
+	}
+	s.node.Refresh(c)
+	return cmp.Or(s.node.AwaitBarrier(ctx, c), notFound)
 }

@@ -28,27 +28,40 @@ func CheckApplication(v *replica.View, name string) error {
 func LookupToken(v *replica.View, token string, now int64) *authstate.Token {
 	hash := credential.TokenHash(token)
 	t := v.Token(hash[:])
-	if t == nil || now != 0 && t.Exhausted() || !TokenAlive(v, t, now) {
+	if !TokenAlive(v, t, now) {
+		return nil
+	}
+
+	includeExhausted := now == 0
+	if t.Exhausted() && !includeExhausted {
 		return nil
 	}
 	return t
 }
 
-// TokenAlive reports whether t and all its ancestors exist and are unexpired. The ancestors need
-// checking because an expired token and its descendants stay in the state for a while.
+// TokenAlive reports whether t, which may be nil, and all its ancestors exist and are unexpired (invariant 2: every
+// route needs a valid token). The ancestors need checking because an expired token and its descendants stay in the
+// state for a while. An exhausted token counts as alive, so that its last request can finish.
 func TokenAlive(v *replica.View, t *authstate.Token, now int64) bool {
 	if t != nil && t.Batch() != nil {
 		return v.BatchAlive(t.Batch(), now)
 	}
+
 	for ; t != nil; t = v.Token(t.Parent) {
-		if t.Expire != 0 && now >= t.Expire {
+		if t.PastExpiry(now) || t.IsOrphanedSession() {
 			return false
 		}
 		if len(t.Parent) == 0 {
-			return !t.IsOrphanedSession()
+			return true
 		}
 	}
-	return false
+	return false // the token or one of its ancestors was revoked
+}
+
+// UsableFrom reports whether a token's bound CIDRs, if it has any, include the client's address (invariant 2: every
+// route needs a valid token).
+func UsableFrom(t *authstate.Token, remote string) bool {
+	return len(t.BoundCIDRs) == 0 || AddressIn(t.BoundCIDRs, remote)
 }
 
 // CallerAlive is TokenAlive for a token in the form of state.Numbered.Caller.

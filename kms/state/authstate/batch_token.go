@@ -105,8 +105,17 @@ func BatchToken(content, hash []byte) *Token {
 	r := batchReader{rest: string(content)}
 	b := r.batch()
 	t := &Token{
-		Hash: hash, Accessor: batchAccessor + hex.EncodeToString(hash[:12]), Policies: b.Policies, Path: b.Path, Expire: b.Expire, Application: b.Application,
-		Created: int64(r.number()), DisplayName: r.text(), Role: r.text(), BoundCIDRs: r.list(), batch: b,
+		Hash:        hash,
+		Accessor:    batchAccessor + hex.EncodeToString(hash[:12]),
+		Policies:    b.Policies,
+		Path:        b.Path,
+		Expire:      b.Expire,
+		Application: b.Application,
+		Created:     int64(r.number()),
+		DisplayName: r.text(),
+		Role:        r.text(),
+		BoundCIDRs:  r.list(),
+		batch:       b,
 	}
 	meta := r.list()
 	if r.rest != "" {
@@ -154,10 +163,14 @@ type batchReader struct {
 
 func (r *batchReader) done() bool { return !r.bad && r.rest == "" }
 
-func (r *batchReader) take(n int) (out string) {
-	if r.bad = r.bad || n > len(r.rest); !r.bad {
-		out, r.rest = r.rest[:n], r.rest[n:]
+func (r *batchReader) take(n int) string {
+	if r.bad || n > len(r.rest) {
+		r.bad = true
+		return ""
 	}
+
+	out := r.rest[:n]
+	r.rest = r.rest[n:]
 	return out
 }
 
@@ -171,7 +184,11 @@ func (r *batchReader) number() (n uint64) {
 // length reads a varint in its shortest form. It never returns more than the number of bytes left.
 func (r *batchReader) length() int {
 	n, width := binary.Uvarint([]byte(r.rest[:min(len(r.rest), binary.MaxVarintLen32)]))
-	if r.bad = r.bad || width <= 0 || width > 1 && r.rest[width-1] == 0 || n > uint64(len(r.rest)-width); r.bad {
+	malformed := width <= 0
+	padded := width > 1 && r.rest[width-1] == 0
+	tooLong := n > uint64(len(r.rest)-width)
+	if r.bad || malformed || padded || tooLong {
+		r.bad = true
 		return 0
 	}
 	r.rest = r.rest[width:]

@@ -68,7 +68,10 @@ func (t *Token) Root() bool {
 
 // Expired reports whether the token has no uses left or has reached its expiry. It takes the
 // current time in Unix nanoseconds.
-func (t *Token) Expired(now int64) bool { return t.Exhausted() || t.Expire != 0 && now >= t.Expire }
+func (t *Token) Expired(now int64) bool { return t.Exhausted() || t.PastExpiry(now) }
+
+// PastExpiry is like Expired, but ignores the token's uses.
+func (t *Token) PastExpiry(now int64) bool { return t.Expire != 0 && now >= t.Expire }
 
 // Exhausted reports whether the token has no uses left. Such a token stays in the state for a few
 // minutes, so that its last request can finish; see UseToken.
