@@ -68,29 +68,28 @@ type Admission struct {
 	durable    bool // the record is durable although source is set
 }
 
-// Admit checks policy and returns an Admission with a Pass for each requested key use. Errors:
-// ErrDenied and audit log errors.
+// Allows reports whether the caller's policies grant the needed capabilities on path, with the requested response
+// wrapping (invariant 2: nothing happens without a policy check). It audits nothing and creates no Pass, so use it only
+// for additional checks of a request that goes through Admit.
+func Allows(caller *policy.Caller, path string, need policy.Capability, wrapTTL time.Duration) bool {
+	_, wrongWrapping := caller.UnmetWrapping(path, need, wrapTTL)
+	return !wrongWrapping && caller.Allow(path, need)
+}
+
+// Admit returns an Admission with a Pass for each requested use of a key. It does so only if the request can be audited
+// and the caller's policies allow it (invariants 1 and 2: nothing happens without an audit record and a policy check).
+// Errors: ErrDenied and audit log errors.
 func (g *Gate) Admit(r *Request) (*Admission, error) {
 	if err := g.log.Err(); err != nil && !r.DeferAudit {
 		// The audit log is unwritable, so no result could be sent. Fail before any key is used.
 		return nil, err
 	}
-	a := &Admission{
-		gate: g, caller: *r.Caller, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source,
+
+	a := g.newAdmission(r)
+	if !Allows(r.Caller, r.Path, r.Need, r.WrapTTL) {
+		return nil, a.deny()
 	}
-	a.Record = audit.Record{
-		Type: audit.TypeRequest, RequestID: r.RequestID, Operation: r.Operation, Method: r.Method, Path: r.Path,
-		Accessor: r.Caller.Accessor, DisplayName: r.Caller.DisplayName, Application: r.Caller.Application,
-		Policies: r.Caller.Policies, Remote: r.Remote, Trace: r.Trace,
-	}
-	if _, unmet := r.Caller.UnmetWrapping(r.Path, r.Need, r.WrapTTL); unmet || !r.Caller.Allow(r.Path, r.Need) {
-		a.Record.Outcome, a.Record.Code = audit.OutcomeRefused, "permission_denied"
-		a.complete()
-		if err := a.append(); err != nil {
-			return nil, err
-		}
-		return nil, ErrDenied
-	}
+
 	if r.Action != "" {
 		a.pass = pass.Mint(r.Action, r.Key)
 	}
@@ -101,6 +100,42 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 		}
 	}
 	return a, nil
+}
+
+// newAdmission starts the request's audit record. The result has no Pass yet.
+func (g *Gate) newAdmission(r *Request) *Admission {
+	return &Admission{
+		gate:       g,
+		caller:     *r.Caller,
+		started:    time.Now(),
+		deferAudit: r.DeferAudit,
+		source:     r.Source,
+		Record: audit.Record{
+			Type:        audit.TypeRequest,
+			RequestID:   r.RequestID,
+			Operation:   r.Operation,
+			Method:      r.Method,
+			Path:        r.Path,
+			Accessor:    r.Caller.Accessor,
+			DisplayName: r.Caller.DisplayName,
+			Application: r.Caller.Application,
+			Policies:    r.Caller.Policies,
+			Remote:      r.Remote,
+			Trace:       r.Trace,
+		},
+	}
+}
+
+// deny audits a denial. It returns ErrDenied, or the audit log's error.
+func (a *Admission) deny() error {
+	a.Record.Outcome = audit.OutcomeRefused
+	a.Record.Code = "permission_denied"
+	a.complete()
+
+	if err := a.append(); err != nil {
+		return err
+	}
+	return ErrDenied
 }
 
 // FurtherPass returns the permit for one of the additional key uses listed in Request.Further. It
@@ -116,11 +151,14 @@ func (a *Admission) Pass() *pass.Pass { return a.pass }
 func (a *Admission) Intent(proposal string) error {
 	a.complete()
 	intent := a.Record
-	intent.Type, intent.Proposal = audit.TypeIntent, proposal
+	intent.Type = audit.TypeIntent
+	intent.Proposal = proposal
 	if err := a.gate.log.Append(&intent); err != nil {
 		return err
 	}
-	a.intent, a.Record.Proposal = true, proposal
+
+	a.intent = true
+	a.Record.Proposal = proposal
 	return nil
 }
 
@@ -132,27 +170,41 @@ func (a *Admission) Intent(proposal string) error {
 // outcome record for later, but still returns an error. The error is audit.ErrLost if the record
 // could not be queued.
 func (a *Admission) Close(outcome, code string) error {
-	a.Record.Outcome, a.Record.Code = outcome, code
+	a.Record.Outcome = outcome
+	a.Record.Code = code
 	a.Record.Duration = time.Since(a.started)
 	a.complete()
-	if !a.intent && len(a.Chunks) == 0 {
-		return a.append()
-	}
 	for _, chunk := range a.Chunks {
 		scrub(chunk)
 	}
-	if a.intent {
-		a.Record.Type = audit.TypeOutcome
+
+	switch {
+	case a.intent:
+		return a.appendOutcome()
+	case len(a.Chunks) > 0:
+		return a.appendWithChunks()
 	}
-	records := append([]*audit.Record{&a.Record}, a.Chunks...)
-	err := a.gate.log.Append(records...)
-	if err == nil || !a.intent {
-		return err
+	return a.append()
+}
+
+// appendOutcome writes the outcome of a write, or queues it if the log is unwritable.
+func (a *Admission) appendOutcome() error {
+	a.Record.Type = audit.TypeOutcome
+	err := a.appendWithChunks()
+	if err == nil {
+		return nil
 	}
-	if !a.gate.log.AppendLate(&a.Record, a.Chunks...) {
+
+	queued := a.gate.log.AppendLate(&a.Record, a.Chunks...)
+	if !queued {
 		return fmt.Errorf("%w: %w", audit.ErrLost, err)
 	}
 	return err
+}
+
+func (a *Admission) appendWithChunks() error {
+	records := append([]*audit.Record{&a.Record}, a.Chunks...)
+	return a.gate.log.Append(records...)
 }
 
 // complete makes the record ready to be written. The identity comes last, since an operation may replace Fields.
@@ -200,15 +252,17 @@ func (a *Admission) EnsureRecord() bool {
 // valid credential in the request.
 func (a *Admission) Authenticated() { a.source = "" }
 
+// append writes the only record of a request, and waits until it is durable (invariant 1: nothing happens without an
+// audit record). The two cases that don't wait never use a private key.
 func (a *Admission) append() error {
-	if a.source != "" && a.durable {
+	anonymous := a.source != ""
+	switch {
+	case anonymous && a.durable:
 		return a.gate.log.AppendFrom(&a.Record, a.source)
-	}
-	if a.source != "" {
+	case anonymous:
 		a.gate.log.Refuse(&a.Record, a.source)
 		return nil
-	}
-	if a.deferAudit {
+	case a.deferAudit:
 		a.gate.log.AppendLate(&a.Record)
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/internal/pass"
@@ -252,5 +253,38 @@ func TestItemsOfBatchWriteAreRecorded(t *testing.T) {
 	a.Chunks = []*audit.Record{{Type: audit.TypeChunk, Hashes: []audit.ItemHash{{JTI: "revoked-1"}}}}
 	if err := errors.Join(a.Intent("p"), a.Close(audit.OutcomeOK, "")); err != nil || !strings.Contains(read(), "revoked-1") {
 		t.Errorf("%v: %s", err, read())
+	}
+}
+
+func TestAllows(t *testing.T) {
+	t.Parallel()
+	rules, err := policy.Parse("p", `
+		path "open/*"      { capabilities = ["update"] }
+		path "open/denied" { capabilities = ["deny"] }
+		path "wrapped"     { capabilities = ["update"], min_wrapping_ttl = "1m", max_wrapping_ttl = "5m" }`)
+	if err != nil {
+		t.Fatalf("parse the policy: %v", err)
+	}
+	caller := &policy.Caller{ACL: policy.Compile(rules)}
+
+	for _, tc := range []struct {
+		name, path string
+		need       policy.Capability
+		wrapTTL    time.Duration
+		want       bool
+	}{
+		{"granted", "open/a", policy.Update, 0, true},
+		{"no rule", "other", policy.Update, 0, false},
+		{"denied", "open/denied", policy.Update, 0, false},
+		{"another capability", "open/a", policy.Delete, 0, false},
+		{"one of two capabilities", "open/a", policy.Update | policy.Sudo, 0, false},
+		{"wrapped as required", "wrapped", policy.Update, time.Minute, true},
+		{"not wrapped", "wrapped", policy.Update, 0, false},
+		{"wrapping TTL too short", "wrapped", policy.Update, time.Second, false},
+		{"wrapping TTL too long", "wrapped", policy.Update, time.Hour, false},
+	} {
+		if got := Allows(caller, tc.path, tc.need, tc.wrapTTL); got != tc.want {
+			t.Errorf("%s: allowed = %t, want %t", tc.name, got, tc.want)
+		}
 	}
 }

@@ -119,7 +119,8 @@ func mayBeSecret(s string) bool {
 	}
 	return len(s) >= shortestShare || strings.Contains(s, "sgt.") || strings.Contains(s, "sgs.") ||
 		strings.Contains(s, "sgw.") || strings.Contains(s, "sgb.") ||
-		strings.Contains(s, "sgr.") || strings.Contains(s, "sgc.") || strings.Contains(s, "sgo.") || strings.Contains(s, "sgj1.") || strings.Contains(s, "eyJ")
+		strings.Contains(s, "sgr.") || strings.Contains(s, "sgc.") || strings.Contains(s, "sgo.") ||
+		strings.Contains(s, "sgj1.") || strings.Contains(s, "eyJ")
 }
 
 // ApprovalDigests is the audit field that lists the digests of a request for approval.

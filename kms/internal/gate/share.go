@@ -23,8 +23,12 @@ const (
 
 // shareIn returns the offset of the first text in s that looks like a base64 share or a damaged share, or -1.
 func shareIn(s string) int {
-	whole, damaged := wholeShareIn(s), damagedShareIn(s)
-	if whole < 0 || 0 <= damaged && damaged+maxDamage < whole { // if both found the same share, whole is exact
+	whole := wholeShareIn(s)
+	damaged := damagedShareIn(s)
+
+	// If both found the same share, the offset of the whole one is exact.
+	damagedComesFirst := damaged >= 0 && damaged+maxDamage < whole
+	if whole < 0 || damagedComesFirst {
 		return damaged
 	}
 	return whole
@@ -54,7 +58,8 @@ func wholeShareIn(s string) int {
 func slashedShareIn(s string) int {
 	for at := 0; at+base64Length <= len(s); at++ {
 		run := s[at : at+base64Length]
-		if run[0] == 'A' && strings.HasPrefix(run[base64Zeros:], "AAA") && strings.Contains(run, "/") && wholeShareIn(run) == 0 {
+		beginsLikeShare := run[0] == 'A' && strings.HasPrefix(run[base64Zeros:], "AAA")
+		if beginsLikeShare && strings.Contains(run, "/") && wholeShareIn(run) == 0 {
 			return at
 		}
 	}
@@ -76,8 +81,11 @@ func damagedShareIn(s string) int {
 				return from
 			}
 		}
-		from, zeros := max(0, at-base64Zeros), strings.Count(s[at:at+5], "A")
-		if zeros < 3 || zeros == 3 && !hasVersion(s[max(0, from-1):min(at, from+3)]) {
+
+		from := max(0, at-base64Zeros)
+		zeros := strings.Count(s[at:at+5], "A")
+		shareWithTypo := zeros == 3 && hasVersion(s[max(0, from-1):min(at, from+3)])
+		if zeros < 4 && !shareWithTypo {
 			continue
 		}
 		run := s[from:min(len(s), at-base64Zeros+base64Length)]
@@ -91,7 +99,7 @@ func damagedShareIn(s string) int {
 // hasVersion reports whether s contains the two characters with which a base64 share begins.
 func hasVersion(s string) bool {
 	for i := 1; i < len(s); i++ {
-		if s[i-1] == 'A' && ('Q' <= s[i] && s[i] <= 'Z' || 'a' <= s[i] && s[i] <= 'f') {
+		if s[i-1] == 'A' && strings.IndexByte("QRSTUVWXYZabcdef", s[i]) >= 0 {
 			return true
 		}
 	}
@@ -121,5 +129,5 @@ func count(s string, is func(byte) bool) (n int) {
 func isUpper(c byte) bool  { return 'A' <= c && c <= 'Z' }
 func isLower(c byte) bool  { return 'a' <= c && c <= 'z' }
 func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
-func isHex(c byte) bool    { return isDigit(c) || 'a' <= c && c <= 'f' || 'A' <= c && c <= 'F' }
+func isHex(c byte) bool    { return isDigit(c) || ('a' <= c && c <= 'f') || ('A' <= c && c <= 'F') }
 func isBase64(c byte) bool { return isUpper(c) || isLower(c) || isDigit(c) || c == '+' || c == '/' }
