@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"errors"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -43,15 +44,18 @@ func (n *Node) CheckPath(c *Call, operation string) error {
 	return err
 }
 
-// Admit reauthenticates the caller and checks policy. It audits a refusal itself. On success, pass
-// the returned Admission to Finish or Record, which write the audit record.
+// Admit authenticates the caller again and asks the gate for permission (invariant 2: nothing happens without a policy
+// check). It audits a denial itself. After a success, pass the Admission to Finish or Record, which write the audit
+// record.
 func (n *Node) Admit(c *Call, op Operation) (*gate.Admission, error) {
 	if err := n.Reauthenticate(c); err != nil {
 		n.Reject(c.Origin, c, err)
 		return nil, err
 	}
+
 	if op.FindKey != nil {
-		if op.Key = op.FindKey(); op.Key == "" {
+		op.Key = op.FindKey()
+		if op.Key == "" {
 			op.Action = ""
 		}
 	}
@@ -59,15 +63,28 @@ func (n *Node) Admit(c *Call, op Operation) (*gate.Admission, error) {
 	if op.Further != nil {
 		further = op.Further()
 	}
+
 	a, err := n.Gate.Admit(&gate.Request{
-		Caller: &c.Caller, RequestID: c.RecordID(), Operation: op.Name, Method: c.Method, Path: c.Path,
-		Need: op.Need, Action: op.Action, Key: op.Key, Further: further, Remote: c.Remote, DeferAudit: op.DeferAudit, Source: c.anonymousSource(),
-		WrapTTL: c.WrapTTL, Trace: c.Trace,
+		Caller:     &c.Caller,
+		RequestID:  c.RecordID(),
+		Operation:  op.Name,
+		Method:     c.Method,
+		Path:       c.Path,
+		Need:       op.Need,
+		Action:     op.Action,
+		Key:        op.Key,
+		Further:    further,
+		Remote:     c.Remote,
+		DeferAudit: op.DeferAudit,
+		Source:     c.anonymousSource(),
+		WrapTTL:    c.WrapTTL,
+		Trace:      c.Trace,
 	})
-	if err == gate.ErrDenied {
+	if errors.Is(err, gate.ErrDenied) {
 		return nil, c.denial(op.Need)
 	}
-	c.needs |= op.Need
+
+	c.needs |= op.Need // Confirm checks these capabilities again
 	return a, translate.Error(err)
 }
 
@@ -88,8 +105,10 @@ func (n *Node) Refuse(c *Call, op Operation, err error) error {
 // denial returns the error for a request that the gate denied. If only a rule's wrapping limits
 // stand in the way, the error names them.
 func (c *Call) denial(need policy.Capability) error {
-	if limits, unmet := c.Caller.UnmetWrapping(c.Path, need, c.WrapTTL); unmet && c.Caller.Allow(c.Path, need) {
-		return errs.Errorf(errs.PermissionDenied, "permission denied: a policy requires response wrapping here, with an X-Vault-Wrap-TTL of %v", limits)
+	limits, unmet := c.Caller.UnmetWrapping(c.Path, need, c.WrapTTL)
+	if unmet && c.Caller.Allow(c.Path, need) {
+		return errs.Errorf(errs.PermissionDenied,
+			"permission denied: a policy requires response wrapping here, with an X-Vault-Wrap-TTL of %v", limits)
 	}
 	return errs.PermissionDenied
 }

@@ -23,7 +23,8 @@ func (n *Node) NewBatchToken(c *Call, t *authstate.Token, appRole string) (crede
 	token := credential.BatchToken(c.View.Cluster.TokenKey, sealed)
 	if length := len(token.Reveal()); length > credential.MaxBatchToken {
 		return credential.Token{}, nil, errs.Errorf(errs.BadRequest,
-			"a batch token contains its policy names, metadata and bound addresses, and these would make it %d characters long; the limit is %d: shorten them, or use a service token",
+			"a batch token contains its policy names, metadata and bound addresses, "+
+				"and these would make it %d characters long; the limit is %d: shorten them, or use a service token",
 			length, credential.MaxBatchToken)
 	}
 	return token, authstate.BatchToken(content, token.Hash()), nil
@@ -39,6 +40,7 @@ func (n *Node) openToken(c *Call, token string, sealed []byte, now int64) (*auth
 	if sealed == nil {
 		return access.LookupToken(c.View, token, now), nil
 	}
+
 	content, err := n.Proposer.OpenBatchToken(sealed)
 	if errors.Is(err, errs.InvalidToken) {
 		return nil, nil
@@ -46,10 +48,16 @@ func (n *Node) openToken(c *Call, token string, sealed []byte, now int64) (*auth
 	if err != nil {
 		return nil, err
 	}
+
 	hash := credential.TokenHash(token)
-	// No node makes a batch token with the root policy, but whoever has opened a backup could forge one.
-	if t := authstate.BatchToken(content, hash[:]); access.TokenAlive(c.View, t, now) && !t.Root() {
-		return t, nil
+	t := authstate.BatchToken(content, hash[:])
+	if !access.TokenAlive(c.View, t, now) {
+		return nil, nil
 	}
-	return nil, nil
+
+	// No node makes a batch token with the root policy, but whoever has opened a backup could forge one.
+	if t.Root() {
+		return nil, nil
+	}
+	return t, nil
 }

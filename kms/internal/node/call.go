@@ -63,6 +63,8 @@ func (o Origin) RecordID() string {
 
 // Call is one request in progress. It holds the request's origin, its caller, and its view: the
 // immutable version of the state that the request reads. It is not safe for concurrent use.
+//
+// An ordinary operation uses only View, Caller, Now, and Warn.
 type Call struct {
 	Origin
 
@@ -85,9 +87,9 @@ type Call struct {
 	Login       Login            // credentials sent in place of a token, or nil
 	UseConsumed bool             // the request consumed one use of a token or secret id that has a use limit
 	RateChecked bool             // the request was counted against the caller's quotas
-	Uncounted   bool             // the request is refused without costing quota or a use, so Reject throttles its record
+	Uncounted   bool             // the request is rejected before it is counted, so Reject throttles its record
 	authView    *replica.View    // view in which the caller was last authenticated, or nil
-	sealedBatch []byte           // a batch token's ciphertext without its MAC; a rekey retires the key version that it names
+	sealedBatch []byte           // a batch token's ciphertext, which names the barrier key version that encrypted it
 	useErr      error            // error from decrementing the remaining uses of the token or secret id
 
 	// Details of a failed authentication, for the audit record.
@@ -116,7 +118,7 @@ type Call struct {
 	conditions []condition            // extra checks registered with Require
 
 	Overwritten any // see Overwrites
-	Kept        any // passed on to the next attempt at the same request, for the result of a step that cannot be repeated
+	Kept        any // the result of a step that cannot be repeated, for the next attempt at the same request
 
 	// SkipsBarrier is set by a write with nothing to change, if no earlier write can have made its change.
 	SkipsBarrier bool
@@ -180,7 +182,10 @@ func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 // Now returns the current time in Unix nanoseconds, for checking and setting token expiry. It is
 // never earlier than the time recorded in the replicated state, so setting the clock back does not
 // make expired tokens valid again.
-func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
+func (c *Call) Now() int64 { return timeIn(c.View) }
+
+// timeIn is like Call.Now, for any view.
+func timeIn(v *replica.View) int64 { return max(clock.Now().UnixNano(), v.Time) }
 
 // ReleaseState drops the call's reference to the decrypted state, keeping only its index. A seal
 // request calls it so that the state can be garbage collected as soon as the node is sealed.

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -28,44 +27,75 @@ type Login interface {
 // (Identify); after the body is read, which may take a minute (Reauthenticate); and when the
 // response is ready (Confirm). A revocation therefore also affects requests in progress.
 
-// Identify sets the caller from a token, without consuming one of the token's uses.
+// Identify sets the caller from a token, without consuming one of the token's uses (invariant 2: every route needs a
+// token and a policy rule).
 //
-// It returns errs.InvalidToken if the token is missing, malformed, forged, unknown, expired,
-// revoked, exhausted or sent from a disallowed address, and errs.ApplicationBlocked for a valid
-// token of a blocked application.
+// It returns errs.InvalidToken if the token is missing, malformed, forged, unknown, expired, revoked, exhausted, or
+// sent from a disallowed address, and errs.ApplicationBlocked for a valid token of a blocked application.
 func (n *Node) Identify(c *Call, token string) error {
 	if c.Token != nil { // this is a retry, and BeginAt copied the token from the previous attempt
 		return nil
 	}
+
 	sealed := credential.SealedBatch(c.View.Cluster.TokenKey, token)
 	t, err := n.openToken(c, token, sealed, c.Now())
 	if err != nil {
 		return err
 	}
 	if t == nil {
-		// The token, or the parent or key of a batch token, may be so new that this node has not
-		// applied it yet, so ask for a retry on the latest state. A token with an invalid MAC was
-		// never issued and gets no retry.
-		if credential.ValidToken(c.View.Cluster.TokenKey, token) && n.NeedsLatest(c, errs.InvalidToken) {
-			return errs.Stale(errs.InvalidToken)
-		}
-		if cause := credential.Misplaced(token, credential.FormToken); cause != "" {
-			return errs.Errorf(errs.InvalidToken, "%v; the client token %s", errs.InvalidToken, cause)
-		}
+		return n.unknownTokenError(c, token)
+	}
+
+	if !access.UsableFrom(t, c.Remote) {
+		c.refusedToken = t
+		c.RefusalFields = map[string]string{"cause": "address"}
 		return errs.InvalidToken
 	}
-	if len(t.BoundCIDRs) != 0 && !access.AddressIn(t.BoundCIDRs, c.Remote) {
-		c.refusedToken, c.RefusalFields = t, map[string]string{"cause": "address"}
-		return errs.InvalidToken
-	}
-	c.Token, c.sealedBatch, c.authView, c.Caller = t, sealed, c.View, callerWith(c.View, t, c.Remote)
-	if n.lacksPolicy(c) {
+
+	c.sealedBatch = sealed
+	c.setCaller(t, callerWith(c.View, t, c.Remote))
+	if n.mayLackPolicy(c.View, &c.Caller) {
 		return n.recheckCaller(c)
 	}
 	if t.Application != "" {
 		return access.CheckApplication(c.View, t.Application)
 	}
 	return nil
+}
+
+// unknownTokenError returns the form of errs.InvalidToken for a token that isn't valid in c.View.
+func (n *Node) unknownTokenError(c *Call, token string) error {
+	// The token, or the parent or key of a batch token, may be so new that this node hasn't applied it yet. A token
+	// with an invalid MAC was never issued, so it gets no retry.
+	issuedByCluster := credential.ValidToken(c.View.Cluster.TokenKey, token)
+	if issuedByCluster && n.NeedsLatest(c, errs.InvalidToken) {
+		return errs.Stale(errs.InvalidToken)
+	}
+
+	if cause := credential.Misplaced(token, credential.FormToken); cause != "" {
+		return errs.Errorf(errs.InvalidToken, "%v; the client token %s", errs.InvalidToken, cause)
+	}
+	return errs.InvalidToken
+}
+
+// setCaller records that the caller was authenticated in c.View.
+func (c *Call) setCaller(t *authstate.Token, caller policy.Caller) {
+	c.Token = t
+	c.Caller = caller
+	c.authView = c.View
+}
+
+// clearCaller makes the call unauthenticated.
+func (c *Call) clearCaller() {
+	c.Token = nil
+	c.Login = nil
+	c.Caller = policy.Caller{}
+}
+
+// authenticatedIn reports whether the last check of the caller is still good in v. Every write publishes a new view, so
+// the same view means that nothing was revoked. A token can expire without a write, though.
+func (c *Call) authenticatedIn(v *replica.View) bool {
+	return v != nil && v == c.authView && access.TokenAlive(v, c.Token, timeIn(v))
 }
 
 // Authenticate is Identify and Reauthenticate, for a request without a body.
@@ -86,11 +116,13 @@ func (n *Node) Reauthenticate(c *Call) error {
 	if c.Token == nil { // the call is unauthenticated, or is the node's own background work
 		return c.useErr
 	}
-	if c.authView == nil || n.Replica.View() != c.authView || c.expired() || n.lacksPolicy(c) {
+
+	if !c.authenticatedIn(n.Replica.View()) || n.mayLackPolicy(c.authView, &c.Caller) {
 		if err := n.recheckCaller(c); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case c.UseConsumed:
 		return nil
@@ -112,13 +144,16 @@ func (n *Node) recheckCaller(c *Call) error {
 	if err != nil {
 		return err
 	}
-	c.View, c.authView, c.Token, c.Caller = v, v, t, caller
+
+	c.View = v
+	c.setCaller(t, caller)
 	return nil
 }
 
-// lacksPolicy reports whether one of the caller's policies may have been created without this node's knowledge.
-func (n *Node) lacksPolicy(c *Call) bool {
-	return len(n.Proposer.UnreportedPolicies(c.authView, policiesOf(c.authView, &c.Caller))) != 0
+// mayLackPolicy reports whether a policy of the caller is missing from v, and may have been created without this node's
+// knowledge. Such a policy could deny the request. servingView resolves the doubt by asking the leader.
+func (n *Node) mayLackPolicy(v *replica.View, caller *policy.Caller) bool {
+	return len(n.Proposer.UnreportedPolicies(v, policiesOf(v, caller))) != 0
 }
 
 // policiesOf returns the names of the policies that apply to a caller. A public client has no policies of its own, but
@@ -132,41 +167,19 @@ func policiesOf(v *replica.View, caller *policy.Caller) []string {
 	return caller.Policies
 }
 
-// servingView returns the latest view from which this node may serve the caller. Errors: errs.NoLease,
-// errs.NoLeader, and errs.Sealed if the node was sealed at any time since the request began.
-func (n *Node) servingView(c *Call) (*replica.View, error) {
-	if n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.servingPeriod {
-		return nil, errs.Sealed
-	}
-	return n.Proposer.LeasedViewFor(policiesOf(c.View, &c.Caller))
-}
-
-// expired reports whether the caller's token has expired. This depends on the clock, so the result
-// can change even if the state does not.
-func (c *Call) expired() bool {
-	return !access.TokenAlive(c.authView, c.Token, max(clock.Now().UnixNano(), c.authView.Time))
-}
-
-// callerIn looks up the call's token and caller in v. Errors: errs.InvalidToken,
-// errs.ApplicationBlocked.
+// callerIn authenticates the call's credentials again in v (invariant 7: access is checked again at the end of a
+// request). Errors: errs.InvalidToken, errs.ApplicationBlocked, and those of Login.CallerIn.
 func (n *Node) callerIn(v *replica.View, c *Call) (*authstate.Token, policy.Caller, error) {
 	if c.Login != nil {
 		return c.Login.CallerIn(v, c)
 	}
-	at := *c
-	at.View = v
-	t := v.Token(c.Token.Hash)
-	if c.Token.Batch() != nil && !n.Machine.SharesRecord().Retired(c.sealedBatch) {
-		t = c.Token // a batch token is not stored and never changes
-	}
-	if c.UseConsumed && (t != nil || v.Membership.Level < exhaustedLevel) {
-		// This request has already consumed a use, so check the call's own copy of the token. By
-		// now the stored token may be exhausted or, below exhaustedLevel, deleted.
-		t = c.Token
-	}
-	if t == nil || !access.TokenAlive(v, t, at.Now()) {
+
+	t := n.tokenIn(v, c)
+	revoked := t == nil
+	if revoked || !access.TokenAlive(v, t, timeIn(v)) {
 		return nil, policy.Caller{}, errs.InvalidToken
 	}
+
 	if t.Application != "" {
 		if err := access.CheckApplication(v, t.Application); err != nil {
 			return nil, policy.Caller{}, err
@@ -175,12 +188,43 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*authstate.Token, policy.Call
 	return t, callerWith(v, t, c.Remote), nil
 }
 
+// tokenIn returns the record of the call's token in v, or nil if the token has been revoked.
+func (n *Node) tokenIn(v *replica.View, c *Call) *authstate.Token {
+	if c.Token.Batch() != nil { // a batch token isn't stored, but a rekey retires the key that encrypted it
+		if n.Machine.SharesRecord().Retired(c.sealedBatch) {
+			return nil
+		}
+		return c.Token
+	}
+
+	stored := v.Token(c.Token.Hash) // a revocation deletes this record
+	if !c.UseConsumed {
+		return stored
+	}
+
+	// This request has consumed a use, so it may finish with its own copy even if the stored token is now exhausted.
+	keepsExhaustedTokens := v.Membership.Level >= exhaustedLevel
+	if stored == nil && keepsExhaustedTokens {
+		return nil
+	}
+	return c.Token
+}
+
+// callerWith returns the identity and the compiled policies that a token has in v.
 func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Caller {
 	metadata, loginName := identityOf(v, t)
 	return policy.Caller{
-		Root: t.Root(), HasToken: true, Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: metadata, LoginName: loginName,
-		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
-		Role: access.RoleOf(v, t),
+		Root:        t.Root(),
+		HasToken:    true,
+		Accessor:    t.Accessor,
+		DisplayName: t.DisplayName,
+		Identity:    metadata,
+		LoginName:   loginName,
+		Application: t.Application,
+		Policies:    t.Policies,
+		Remote:      remote,
+		ACL:         access.TokenACL(v, t),
+		Role:        access.RoleOf(v, t),
 	}
 }
 
@@ -189,7 +233,8 @@ func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Calle
 // name is empty if t is the login's token itself.
 func identityOf(v *replica.View, t *authstate.Token) (metadata map[string]string, loginName string) {
 	for len(t.Parent) != 0 {
-		if t = v.Token(t.Parent); t == nil {
+		t = v.Token(t.Parent)
+		if t == nil {
 			return nil, ""
 		}
 		loginName = t.DisplayName
@@ -202,7 +247,10 @@ func identityOf(v *replica.View, t *authstate.Token) (metadata map[string]string
 
 // SetLogin authenticates the call with credentials that were already verified and rate limited.
 func (c *Call) SetLogin(l Login, t *authstate.Token, caller policy.Caller) {
-	c.Login, c.Token, c.authView, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
+	c.setCaller(t, caller)
+	c.Login = l
+	c.RateChecked = true
+	c.RefusalFields = nil
 }
 
 // LimitToken counts an authenticated request, at most once, against the quotas of its token and

@@ -3,8 +3,8 @@ package node
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
@@ -12,18 +12,53 @@ import (
 // with such a token are therefore authorized by its parent token.
 func TestWriteAuthorityOfLimitedUseToken(t *testing.T) {
 	t.Parallel()
-	older, now := &replica.View{State: state.New()}, &replica.View{State: state.New()}
-	now.Membership.Level = exhaustedLevel
-	of := func(v *replica.View, tok *authstate.Token, counted bool) string {
-		return string((&Call{View: v, Token: tok, UseConsumed: counted}).Authority())
-	}
 	child := &authstate.Token{Hash: []byte("child"), Parent: []byte("parent")}
-	if of(older, nil, false) != "" || of(older, child, false) != "child" || of(older, child, true) != "parent" {
-		t.Error("wrong Authority below feature level 2")
+	for _, tc := range []struct {
+		name  string
+		level uint64
+		call  Call
+		want  string
+	}{
+		{"no token", 1, Call{}, ""},
+		{"unlimited at level 1", 1, Call{Token: child}, "child"},
+		{"limited at level 1", 1, Call{Token: child, UseConsumed: true}, "parent"},
+		{"unlimited", exhaustedLevel, Call{Token: child}, "child"},
+		{"limited", exhaustedLevel, Call{Token: child, UseConsumed: true}, "child"},
+	} {
+		tc.call.View = viewWith(func(r *records) { r.level = tc.level })
+		if got := string(tc.call.Authority()); got != tc.want {
+			t.Errorf("%s: authority = %q, want %q", tc.name, got, tc.want)
+		}
 	}
-	// From feature level 2, Authority returns the token itself, even if it is no longer in the
-	// state.
-	if of(now, child, false) != "child" || of(now, child, true) != "child" {
-		t.Error("wrong Authority at feature level 2")
+}
+
+func TestThrottleSource(t *testing.T) {
+	t.Parallel()
+	origin := Origin{Remote: "192.0.2.1"}
+	token := &authstate.Token{}
+	known := policy.Caller{Accessor: "accessor"}
+	public := policy.Caller{Public: true}
+
+	for _, tc := range []struct {
+		name string
+		call *Call
+		err  error
+		want string // empty if the record must not be throttled
+	}{
+		{"before Begin", nil, errs.Sealed, "192.0.2.1"},
+		{"unauthenticated", &Call{}, errs.InvalidToken, "192.0.2.1"},
+		{"public client", &Call{Origin: origin, Token: token, Caller: public}, errs.BadRequest, "192.0.2.1"},
+		{"rate limited", &Call{Token: token, Caller: known}, errs.RateLimited, "accessor"},
+		{"blocked", &Call{Token: token, Caller: known}, errs.ApplicationBlocked, "accessor"},
+		{"not counted", &Call{Token: token, Caller: known, Uncounted: true}, errs.BadRequest, "accessor"},
+		{"authenticated", &Call{Token: token, Caller: known}, errs.BadRequest, ""},
+	} {
+		source, throttled := throttleSource(origin, tc.call, tc.err)
+		if source != tc.want {
+			t.Errorf("%s: source = %q, want %q", tc.name, source, tc.want)
+		}
+		if want := tc.want != ""; throttled != want {
+			t.Errorf("%s: throttled = %t, want %t", tc.name, throttled, want)
+		}
 	}
 }

@@ -2,108 +2,294 @@ package node
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"maps"
 	"time"
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
-// condition is an extra check that Confirm runs before a response is sent. It receives a copy of
-// the call with the latest view, and returns an error if the response is no longer allowed.
-type condition func(now *Call) error
-
-// Require registers a condition for Confirm to check again before the response is sent. Check the
-// condition against c.View yourself before calling Require.
-func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, holds) }
-
-// Confirm checks that a result may still be sent. The node must hold a serving lease and must not
-// have been sealed since Begin. The caller must still be authorized, and the call's key versions
-// and mount must still be usable. On error the result must be withheld.
+// Confirm decides whether a finished result may be sent. If it returns an error, the result must be withheld.
 //
-// Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
-// errs.VersionTooOld, errs.Busy, errs.ApprovalRequired, errs.OutcomeUnknown, and those of stillAllowed.
+// The result was computed from c.View, which may be outdated by now, so Confirm repeats the access checks on the latest
+// state (invariant 7: access is checked again at the end of a request). [Node.Read] calls it after the audit record is
+// durable. This is why a token that is revoked during a request gets no signature:
+//
+//   - A revocation returns only after every node has either applied it or lost its lease.
+//   - If this node has lost its lease, servingView fails.
+//   - If this node has applied the revocation, confirmCaller doesn't find the token.
 func (n *Node) Confirm(c *Call) error {
-	v, err := n.servingView(c)
+	latest, err := n.servingView(c)
 	if err != nil {
 		return c.unknownIfSpent(err)
 	}
-	// Check the caller first: an unauthorized one must not learn the state of a key.
-	err = n.stillAllowed(v, c)
+
+	// The caller comes first, because an unauthorized caller must not learn the state of a key.
+	err = n.confirmCaller(latest, c)
 	if errors.Is(err, errs.InvalidToken) {
 		return c.unknownIfSpent(err) // clients log in again and retry after this error
 	}
 	if err != nil {
 		return err
 	}
-	return cmp.Or(c.stillUsable(v), c.stillMounted(v), c.stillApproved(v))
+
+	if err := c.confirmClaims(latest); err != nil {
+		return err
+	}
+	if err := c.confirmKeyVersions(latest); err != nil {
+		return err
+	}
+	if err := c.confirmMount(latest); err != nil {
+		return err
+	}
+	return c.confirmApproval(latest)
 }
 
-// stillAllowed rechecks the caller, its policies and the call's conditions against the given view.
-// Errors: errs.InvalidToken, errs.InvalidCredentials, errs.ApplicationBlocked,
-// errs.PermissionDenied, or an error from a condition.
-func (n *Node) stillAllowed(v *replica.View, c *Call) error {
-	if c.Token == nil || v == c.authView && !c.expired() {
+// servingView returns the latest view, provided that the node has a lease and has been unsealed for the whole call
+// (invariant 6: no node responds from a state that may be stale). Errors: errs.Sealed, errs.NoLease, errs.NoLeader.
+func (n *Node) servingView(c *Call) (*replica.View, error) {
+	sealing := n.Replica.Sealing.Load()
+	sealedSinceBegin := n.Replica.ServingPeriod.Load() != c.servingPeriod
+	if sealing || sealedSinceBegin {
+		return nil, errs.Sealed
+	}
+	return n.Proposer.LeasedViewFor(policiesOf(c.View, &c.Caller))
+}
+
+// confirmCaller checks that the caller's credentials are still valid, and that its policies still allow the request
+// (invariant 7: access is checked again at the end of a request).
+func (n *Node) confirmCaller(latest *replica.View, c *Call) error {
+	if c.Token == nil { // a login, a public endpoint, or the node's own work
 		return nil
 	}
-	_, caller, err := n.callerIn(v, c)
+	if c.authenticatedIn(latest) { // nothing was written since the last check, so nothing was revoked
+		return nil
+	}
+
+	_, caller, err := n.callerIn(latest, c) // fails if the token has been revoked
 	if err != nil {
 		return err
 	}
-	if c.Login != nil && len(n.Proposer.UnreportedPolicies(v, policiesOf(v, &caller))) != 0 {
-		return errs.ChangedMeanwhile("caller", caller.DisplayName) // its role or application has gained a missing policy
+
+	// Unlike a token, a role or an application can gain a policy, which servingView didn't know to ask about.
+	if c.Login != nil && n.mayLackPolicy(latest, &caller) {
+		return errs.ChangedMeanwhile("caller", caller.DisplayName)
 	}
-	if _, unmet := caller.UnmetWrapping(c.Path, c.needs, c.WrapTTL); unmet || !caller.Allow(c.Path, c.needs) {
+	if !gate.Allows(&caller, c.Path, c.needs, c.WrapTTL) {
 		return errs.PermissionDenied
 	}
-	for _, holds := range c.conditions {
+
+	for _, check := range c.conditions {
 		now := *c
-		now.View, now.Caller = v, caller
-		if err := holds(&now); err != nil {
+		now.View = latest
+		now.Caller = caller
+		if err := check(&now); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// ConfirmSecret is like Confirm, for a response that contains a newly created secret. During a
-// leader election it waits instead of failing, because the client cannot fetch the secret later. It
-// reports every failure as errs.OutcomeUnknown, because Confirm's errors would wrongly suggest that
-// nothing was written.
-func (n *Node) ConfirmSecret(c *Call, kind string) error {
-	err := n.ConfirmWaiting(c)
-	if err == nil {
+// confirmClaims checks that the profile and the application that determined a JWT's claims are unchanged
+// (invariant 12: no request can produce a JWT that its profile doesn't allow).
+func (c *Call) confirmClaims(latest *replica.View) error {
+	if c.Profile == nil || latest == c.View {
 		return nil
 	}
-	n.Withhold(c, errs.OutcomeUnknown)
-	return errs.Errorf(errs.OutcomeUnknown, "the %s was created but is withheld (%s), so nobody received it; to find it, search the audit log for this request's ID", kind, errs.Code(err))
+
+	profile := latest.Profile(c.Profile.Issuer, c.Profile.Name)
+	if profile == nil || !bytes.Equal(profile.Definition, c.Profile.Definition) {
+		return errs.ChangedMeanwhile("profile", c.Profile.Name)
+	}
+
+	before := c.View.Application(c.Caller.Application)
+	after := latest.Application(c.Caller.Application)
+	if before == after || before == nil || after == nil { // confirmCaller rejects a deleted application
+		return nil
+	}
+	if before.Owner != after.Owner || !maps.Equal(before.Metadata, after.Metadata) {
+		return errs.ChangedMeanwhile("application", after.Name)
+	}
+	return nil
+}
+
+// confirmKeyVersions checks that every key version that the call used may still be used in that way (invariant 7:
+// access is checked again at the end of a request).
+func (c *Call) confirmKeyVersions(latest *replica.View) error {
+	if latest == c.View {
+		return nil
+	}
+
+	for _, used := range c.Accepted {
+		if err := confirmAccepted(latest, used); err != nil {
+			return err
+		}
+	}
+	for _, used := range c.produced {
+		if err := confirmProduced(latest, used); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// confirmAccepted checks a version that decrypted or verified the request's input.
+func confirmAccepted(latest *replica.View, used *keystate.KeyVersion) error {
+	key, version, err := findVersion(latest, used)
+	if err != nil {
+		return err
+	}
+
+	if used.Number < key.MinDecryption {
+		return errs.Errorf(errs.VersionTooOld,
+			"version %d of the key %s went below the minimum version during the request; no result was returned",
+			used.Number, used.Name)
+	}
+	if !version.State.Accepts() {
+		return versionStateError(version)
+	}
+	return nil
+}
+
+// retirementGrace lets requests finish during an issuer's key rotation. If a key version signs a JWT and is then
+// retired, the response may still be sent for this long. The version stays published long enough to verify such JWTs;
+// see issuerstate.RetirementLag.
+const retirementGrace = 3 * time.Second
+
+// confirmProduced checks a version that signed or encrypted part of the response.
+func confirmProduced(latest *replica.View, used *keystate.KeyVersion) error {
+	key, version, err := findVersion(latest, used)
+	if err != nil {
+		return err
+	}
+
+	belowMinimum := used.Number < max(key.MinEncryption, key.MinDecryption)
+	if belowMinimum && used.Number != key.SignerNumber() {
+		return errs.ChangedMeanwhile("minimum version of the key", used.Name)
+	}
+
+	retiredByRotation := version.State == keystate.Retired && version.RemoveAt != 0
+	if retiredByRotation {
+		retiredFor := time.Duration(clock.Now().UnixNano() - version.Retired)
+		if retiredFor > retirementGrace {
+			return errs.Errorf(errs.Busy,
+				"the key of the issuer %s rotated during the request; no result was returned, try again", used.Name)
+		}
+		return nil
+	}
+
+	if !version.State.Produces() {
+		return versionStateError(version)
+	}
+	return nil
+}
+
+// findVersion returns the latest records of a version that the call used, and of its key. Error: errs.KeyDeleted.
+func findVersion(latest *replica.View, used *keystate.KeyVersion) (*keystate.Key, *keystate.KeyVersion, error) {
+	key := latest.Key(used.Mount, used.Name)
+	version := latest.Version(used.Mount, used.Name, used.Number)
+	if key == nil || key.Deleted != 0 || version == nil {
+		return nil, nil, errs.Errorf(errs.KeyDeleted, "the key %s was deleted during the request", used.Name)
+	}
+	return key, version, nil
+}
+
+func versionStateError(v *keystate.KeyVersion) error {
+	return errs.Errorf(errs.VersionState,
+		"version %d of the key %s became %s during the request; no result was returned, try again",
+		v.Number, v.Name, v.State)
+}
+
+// confirmMount checks that the call's mount is still at the path that the caller's policies allowed (invariant 7:
+// access is checked again at the end of a request).
+func (c *Call) confirmMount(latest *replica.View) error {
+	if c.mount == nil {
+		return nil
+	}
+
+	mount := latest.Mounts().Live(c.mount.UUID)
+	if mount == nil || mount.MoveID != c.mount.MoveID {
+		return errs.ChangedMeanwhile("mount", c.mount.Name())
+	}
+	return nil
+}
+
+// confirmApproval checks that a transit signature is still approved, or still needs no approval (invariant 13: a key
+// with an approval rule signs only what was approved).
+func (c *Call) confirmApproval(latest *replica.View) error {
+	if c.approval != nil {
+		request := latest.Approvals.Request(c.approval.Ref)
+		if !request.Approved(max(c.Now(), latest.Time)) {
+			return errs.Errorf(errs.ApprovalRequired,
+				"the approval expired or was withdrawn during the request, so no signature was returned")
+		}
+		return nil
+	}
+
+	if c.signer != nil && latest.Approvals.Rule(c.signer.Mount, c.signer.Name) != nil {
+		return errs.Errorf(errs.ApprovalRequired,
+			"the key %s got an approval rule during the request, so no signature was returned", c.signer.Name)
+	}
+	return nil
+}
+
+// unknownIfSpent returns failure unchanged, unless the call has used up a single-use JWT. See [Call.NoteSpentJWT].
+func (c *Call) unknownIfSpent(failure error) error {
+	if !c.spentJWT {
+		return failure
+	}
+	return errs.Errorf(errs.OutcomeUnknown,
+		"the single-use token was used up, but Signet can't return the verification result (%s); "+
+			"do not accept the token", errs.Code(failure))
 }
 
 // leaseWaitTimeout is how long ConfirmWaiting waits for a lease.
 const leaseWaitTimeout = 15 * time.Second
 
-// ConfirmWaiting is like Confirm, but waits for the node to regain its serving lease. This keeps an
-// election from aborting a partly sent response.
+// ConfirmWaiting is like Confirm, but waits for the node to regain its lease. This keeps an election from aborting a
+// partly sent response.
 func (n *Node) ConfirmWaiting(c *Call) error {
-	for deadline := time.Now().Add(leaseWaitTimeout); ; {
+	deadline := time.Now().Add(leaseWaitTimeout)
+	for {
 		err := n.Confirm(c)
-		if !errors.Is(err, errs.NoLease) && !errors.Is(err, errs.NoLeader) || time.Now().After(deadline) || n.Replica.Closing.Load() {
+		lacksLease := errors.Is(err, errs.NoLease) || errors.Is(err, errs.NoLeader)
+		if !lacksLease || time.Now().After(deadline) || n.Replica.Closing.Load() {
 			return err
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
 }
 
-// RetirementGrace lets requests finish during an issuer's key rotation. If a key version signs a
-// JWT and is then retired, the response may still be sent for this long. The version stays
-// published long enough to verify such JWTs; see state.State.Lifetime.
-const RetirementGrace = 3 * time.Second
+// ConfirmSecret is like Confirm, for a response that contains a newly created secret. During a leader election it
+// waits instead of failing, because the client cannot fetch the secret later. It reports every failure as
+// errs.OutcomeUnknown, because Confirm's errors would wrongly suggest that nothing was written.
+func (n *Node) ConfirmSecret(c *Call, kind string) error {
+	err := n.ConfirmWaiting(c)
+	if err == nil {
+		return nil
+	}
+
+	n.Withhold(c, errs.OutcomeUnknown)
+	return errs.Errorf(errs.OutcomeUnknown,
+		"the %s was created but is withheld (%s), so nobody received it; "+
+			"to find it, search the audit log for this request's ID", kind, errs.Code(err))
+}
+
+// An operation uses the following methods to tell Confirm what its result depends on.
+
+// condition is an extra check of the caller's access. It receives a copy of the call with the latest view, and returns
+// an error if the response is no longer allowed.
+type condition func(now *Call) error
+
+// Require registers a condition for Confirm. Check the condition against c.View yourself first, because Confirm runs
+// it only if the state has changed, and only for a call with a token or a Login.
+func (c *Call) Require(check condition) { c.conditions = append(c.conditions, check) }
 
 // ProducesWith notes that a key version signed or encrypted part of the response. Confirm withholds
 // the response if that version is suspended, compromised or deleted during the call, or falls below
@@ -121,91 +307,9 @@ func (c *Call) AcceptsWith(v *keystate.KeyVersion) {
 	}
 }
 
-// stillUsable checks that the key versions used by the call are still usable in the latest view of
-// the state. If the call issued JWTs, it also checks that their claims are not outdated.
-func (c *Call) stillUsable(v *replica.View) error {
-	if v == c.View {
-		return nil
-	}
-	if err := c.stillIssues(v); err != nil {
-		return err
-	}
-	for _, u := range c.Accepted {
-		if err := MayAccept(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
-			return err
-		}
-	}
-	for _, u := range c.produced {
-		if err := MayProduce(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// stillIssues checks that the JWT profile and the caller's application have not changed during the
-// call. They determine the claims, so after a change the issued token is outdated and the client
-// must retry.
-func (c *Call) stillIssues(v *replica.View) error {
-	if c.Profile == nil {
-		return nil
-	}
-	if now := v.Profile(c.Profile.Issuer, c.Profile.Name); now == nil || !bytes.Equal(now.Definition, c.Profile.Definition) {
-		return errs.ChangedMeanwhile("profile", c.Profile.Name)
-	}
-	was, now := c.View.Application(c.Caller.Application), v.Application(c.Caller.Application)
-	if was != now && was != nil && now != nil && (was.Owner != now.Owner || !maps.Equal(was.Metadata, now.Metadata)) {
-		return errs.ChangedMeanwhile("application", now.Name)
-	}
-	return nil
-}
-
-// MayProduce checks that a signature or ciphertext may still be sent. It takes the latest view and
-// two copies of the key version: as it was when used, and as it is in that view (nil if deleted).
-func MayProduce(v *replica.View, u, now *keystate.KeyVersion) error {
-	k := v.Key(u.Mount, u.Name)
-	switch {
-	case k == nil || k.Deleted != 0 || now == nil:
-		return deletedMeanwhile(u)
-	case u.Number < max(k.MinEncryption, k.MinDecryption) && u.Number != k.SignerNumber():
-		return errs.ChangedMeanwhile("minimum version of the key", u.Name)
-	case now.State == keystate.Retired && now.RemoveAt != 0:
-		// A rotation retired the key version during the request. Its public key stays published for
-		// a while, so the token may still be sent within RetirementGrace.
-		if clock.Now().UnixNano()-now.Retired > int64(RetirementGrace) {
-			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated during the request; no result was returned, try again", u.Name)
-		}
-	case !now.State.Produces():
-		return changedMeanwhile(now)
-	}
-	return nil
-}
-
-// MayAccept is like MayProduce, for a result that version u decrypted or verified.
-func MayAccept(v *replica.View, u, now *keystate.KeyVersion) error {
-	k := v.Key(u.Mount, u.Name)
-	switch {
-	case k == nil || k.Deleted != 0 || now == nil:
-		return deletedMeanwhile(u)
-	case u.Number < k.MinDecryption:
-		return errs.Errorf(errs.VersionTooOld, "version %d of the key %s went below the minimum version during the request; no result was returned", u.Number, u.Name)
-	case !now.State.Accepts():
-		return changedMeanwhile(now)
-	}
-	return nil
-}
-
-func deletedMeanwhile(u *keystate.KeyVersion) error {
-	return errs.Errorf(errs.KeyDeleted, "the key %s was deleted during the request", u.Name)
-}
-
-func changedMeanwhile(now *keystate.KeyVersion) error {
-	return errs.Errorf(errs.VersionState, "version %d of the key %s became %s during the request; no result was returned, try again", now.Number, now.Name, now.State)
-}
-
-// UsesMount notes the mount that the call has resolved. A write then takes effect only if the mount
-// is unchanged, and Confirm withholds a result if it was moved or disabled. The first mount counts,
-// because later steps may rest on it.
+// UsesMount notes the mount that the call has resolved. A write then takes effect only if the mount is unchanged, and
+// Confirm withholds a result if it was moved or disabled. Only the first mount is kept, because later steps may depend
+// on it.
 func (c *Call) UsesMount(m *mounts.Mount) {
 	if c.mount == nil {
 		c.mount = m
@@ -215,43 +319,13 @@ func (c *Call) UsesMount(m *mounts.Mount) {
 // ForgetMount undoes UsesMount, for an operation that starts over within one call.
 func (c *Call) ForgetMount() { c.mount = nil }
 
-// stillMounted checks that the call's mount is still at the path that policy allowed. Error: errs.Busy.
-func (c *Call) stillMounted(v *replica.View) error {
-	if c.mount == nil {
-		return nil
-	}
-	if now := v.Mounts().Live(c.mount.UUID); now == nil || now.MoveID != c.mount.MoveID {
-		return errs.ChangedMeanwhile("mount", c.mount.Name())
-	}
-	return nil
-}
-
-// SignsUnder notes that a transit key signs part of the response, under the given request or, if that is nil, without
-// an approval rule. Confirm withholds the response if the request is no longer approved, or if the key has gained a rule.
+// SignsUnder notes that a transit key signs part of the response. request is the approved request that allows the
+// signature, or nil if the key has no approval rule.
 func (c *Call) SignsUnder(k *keystate.Key, request *approval.Request) {
-	c.signer, c.approval = k, request
-}
-
-func (c *Call) stillApproved(v *replica.View) error {
-	switch {
-	case c.approval != nil && !v.Approvals.Request(c.approval.Ref).Approved(max(c.Now(), v.Time)):
-		return errs.Errorf(errs.ApprovalRequired, "the approval expired or was withdrawn during the request, so no signature was returned")
-	case c.approval == nil && c.signer != nil && v.Approvals.Rule(c.signer.Mount, c.signer.Name) != nil:
-		return errs.Errorf(errs.ApprovalRequired,
-			"the key %s got an approval rule during the request, so no signature was returned", c.signer.Name)
-	}
-	return nil
+	c.signer = k
+	c.approval = request
 }
 
 // NoteSpentJWT records that the call has used up a single-use JWT. If the node then can't audit or send the response,
 // the call fails with errs.OutcomeUnknown, because a retry would be rejected as a replay.
 func (c *Call) NoteSpentJWT() { c.spentJWT = true }
-
-// unknownIfSpent returns the error to report for a failure of the node. See [Call.NoteSpentJWT].
-func (c *Call) unknownIfSpent(failure error) error {
-	if !c.spentJWT {
-		return failure
-	}
-	return errs.Errorf(errs.OutcomeUnknown,
-		"the single-use token was used up, but Signet can't return the verification result (%s); do not accept the token", errs.Code(failure))
-}

@@ -20,8 +20,8 @@ const sessionOnceLevel = 7
 
 // Idempotent makes the call's write take effect at most once. If the same caller repeats the
 // request with the same key, it gets the original result. Results are kept for a day, up to 10,000
-// per token, including those of its console sessions. Refused writes are not kept and may be retried under the same key. Reads are
-// unaffected.
+// per token, including those of its console sessions. Rejected writes are not kept, and may be retried
+// with the same key. Reads are unaffected.
 //
 // key must be 1 to 255 printable ASCII characters, or the error is errs.BadRequest. The remaining
 // arguments are the parts that identify the request, such as its path and body.
@@ -37,6 +37,7 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 			return errs.Errorf(errs.BadRequest, "an idempotency key must contain only printable ASCII characters")
 		}
 	}
+
 	digest := sha256.New()
 	for _, part := range request {
 		fmt.Fprintf(digest, "%d:", len(part)) // the length prefix keeps part boundaries unambiguous
@@ -44,11 +45,14 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 	}
 	hashed := sha256.Sum256([]byte("signet idempotency key v1\x00" + key))
 	c.Once = &dedup.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
-	// A record outlives its session, so each new session would add room for more. A record from before
-	// sessionOnceLevel is still under the session's own accessor.
-	if t := c.Token; t != nil && t.IsSession() && c.View.Membership.Level >= sessionOnceLevel && c.EarlierResult() == nil {
-		own := sha256.Sum256(append(hashed[:], t.Accessor...)) // the keys of two sessions must not collide
-		c.Once.Caller, c.Once.Key = t.Meta[authstate.SessionParent], own[:]
+
+	// A record outlives its console session, so it counts against the session's token. Otherwise, each new session
+	// would add room for more. A record from before sessionOnceLevel is still under the session's own accessor.
+	isSession := c.Token != nil && c.Token.IsSession()
+	if isSession && c.View.Membership.Level >= sessionOnceLevel && c.EarlierResult() == nil {
+		own := sha256.Sum256(append(hashed[:], c.Token.Accessor...)) // the keys of two sessions must not collide
+		c.Once.Caller = c.Token.Meta[authstate.SessionParent]
+		c.Once.Key = own[:]
 	}
 	return nil
 }
@@ -64,7 +68,8 @@ func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 		return nil, false, nil
 	}
 	a.Note("idempotent", "repeated")
-	if err = first.Repeats(c.Once.Request); err == nil {
+	err = first.Repeats(c.Once.Request)
+	if err == nil {
 		result, err = first.Result(c.View.State)
 	}
 	c.Replayed = err == nil

@@ -34,12 +34,10 @@ type Listing struct {
 // mayRead reports whether the gate would admit the caller to the object's own endpoint, if that
 // request asked for the same response wrapping as c.
 func (l *Listing) mayRead(c *Call, name string) bool {
-	path, need := l.LookupPath, policy.Update
-	if path == "" {
-		path, need = c.Path+"/"+name, policy.Read
+	if l.LookupPath != "" {
+		return gate.Allows(&c.Caller, l.LookupPath, policy.Update, c.WrapTTL)
 	}
-	_, unmet := c.Caller.UnmetWrapping(path, need, c.WrapTTL)
-	return !unmet && c.Caller.Allow(path, need)
+	return gate.Allows(&c.Caller, c.Path+"/"+name, policy.Read, c.WrapTTL)
 }
 
 // ListDetails returns up to limit names that are greater than after, and describes the objects that

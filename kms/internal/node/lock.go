@@ -31,20 +31,27 @@ type keyLock struct {
 // again.
 //
 // LockToWrite audits the errors it returns: errs.PermissionDenied, errs.Busy, and those of Fence.
-func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, id string, needs ...policy.Capability) (unlock func(), err error) {
-	if !slices.ContainsFunc(needs, func(need policy.Capability) bool { return c.Caller.Allow(c.Path, need) }) {
+func (n *Node) LockToWrite(
+	ctx context.Context, c *Call, operation, id string, needs ...policy.Capability,
+) (unlock func(), err error) {
+	allowed := slices.ContainsFunc(needs, func(need policy.Capability) bool { return c.Caller.Allow(c.Path, need) })
+	if !allowed {
 		return nil, n.Refuse(c, Operation{Name: operation, Need: needs[0]}, errs.PermissionDenied)
 	}
+
 	unlock, err = n.keyLocks.lock(ctx, id)
-	if err == nil {
-		n.Refresh(c)
-		if err = n.Fence(ctx, c); err == nil {
-			return unlock, nil
-		}
-		unlock()
+	if err != nil {
+		n.Reject(c.Origin, c, err)
+		return nil, err
 	}
-	n.Reject(c.Origin, c, err)
-	return nil, err
+
+	n.Refresh(c)
+	if err := n.Fence(ctx, c); err != nil {
+		unlock()
+		n.Reject(c.Origin, c, err)
+		return nil, err
+	}
+	return unlock, nil
 }
 
 // lock acquires the lock for id. It returns errs.Busy if ctx ends first.

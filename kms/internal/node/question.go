@@ -123,7 +123,8 @@ func (q *Question[Q, A]) AskAll(ctx context.Context, in Q) ([]Answer[A], error) 
 	answers := make([]Answer[A], len(list.Members))
 	var group sync.WaitGroup
 	for i, m := range list.Members {
-		if answers[i] = (Answer[A]{Member: m, Why: wire.AuditNodeRemoved}); !m.Removed {
+		answers[i] = Answer[A]{Member: m, Why: wire.AuditNodeRemoved}
+		if !m.Removed {
 			group.Go(func() { answers[i].Value, answers[i].Why = q.Ask(ctx, m.NodeID, in) })
 		}
 	}

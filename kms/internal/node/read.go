@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/audit"
@@ -10,36 +9,58 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// Read runs an operation that does not change replicated state: it checks policy, runs the
-// callback, and writes one durable audit record. The callback's results may be used only if Read
-// returns nil. No record is written for an error that satisfies errs.IsStale.
+// Read runs an operation that doesn't change the replicated state, such as a signature. The results of do may be used
+// only if Read returns nil.
 func (n *Node) Read(c *Call, op Operation, do func(a *gate.Admission) error) error {
+	// Check the caller's token and policies.
 	a, err := n.Admit(c, op)
 	if err != nil {
 		return err
 	}
-	if err = translate.Error(do(a)); n.NeedsLatest(c, err) {
+
+	// Do the work. If something wasn't found, this node may just be behind. The HTTP layer then runs the request again
+	// on the latest state, and only that attempt is audited.
+	err = translate.Error(do(a))
+	if n.NeedsLatest(c, err) {
 		return errs.Stale(err)
 	}
+
+	// Write the audit record, and check the caller again.
 	return n.Finish(c, a, err)
 }
 
-// Finish audits the outcome of an operation that changed nothing. It then calls Confirm, because
-// the node may have been sealed or lost its serving lease meanwhile. If Confirm fails, Finish
-// returns that error instead of the outcome. Even a refusal is withheld, because its reason can
-// reveal stored data.
-func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
+// Finish completes an operation that changed nothing and ended with opErr, which may be nil. It returns opErr only if
+// the audit record is durable (invariant 1: nothing happens without an audit record). It then replaces a success or a
+// rejection with the error of [Node.Confirm], if there is one.
+func (n *Node) Finish(c *Call, a *gate.Admission, opErr error) error {
 	if v := c.compromised; v != nil {
 		a.Note("compromised", fmt.Sprintf("%s:v%d", c.View.Mounts().Label(v.Mount, v.Name), v.Number))
 	}
-	if closeErr := n.Record(a, err); closeErr != nil || err != nil && translate.Outcome(err) != audit.OutcomeRefused {
-		return c.unknownIfSpent(cmp.Or(closeErr, err))
+	if err := n.Record(a, opErr); err != nil {
+		return c.unknownIfSpent(err)
 	}
-	withheld := n.Confirm(c)
-	if withheld != nil && errs.Code(withheld) != errs.Code(err) {
-		rec := a.Record
-		rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, audit.OutcomeWithheld, errs.Code(withheld)
-		n.Audit.AppendLate(&rec)
+
+	// A failure of the node reveals nothing. A rejection can describe stored data, so it is confirmed like a result.
+	nodeFailed := opErr != nil && translate.Outcome(opErr) != audit.OutcomeRefused
+	if nodeFailed {
+		return c.unknownIfSpent(opErr)
 	}
-	return cmp.Or(withheld, err)
+
+	// Confirm comes last, because a token can also be revoked while the audit record is being written.
+	if err := n.Confirm(c); err != nil {
+		if errs.Code(err) != errs.Code(opErr) {
+			n.recordWithheld(a, err)
+		}
+		return err
+	}
+	return opErr
+}
+
+// recordWithheld adds a second audit record, which says that the client got err instead of the recorded outcome.
+func (n *Node) recordWithheld(a *gate.Admission, err error) {
+	rec := a.Record
+	rec.Type = audit.TypeOutcome
+	rec.Outcome = audit.OutcomeWithheld
+	rec.Code = errs.Code(err)
+	n.Audit.AppendLate(&rec)
 }

@@ -33,39 +33,67 @@ func (n *Node) Record(a *gate.Admission, err error) error {
 // that a flood cannot fill the disk.
 func (n *Node) Reject(o Origin, c *Call, err error) {
 	rec := &audit.Record{
-		Type: audit.TypeRequest, RequestID: o.RecordID(), Trace: o.Trace,
-		Method: gate.ScrubMethod(o.Method), Path: gate.ScrubPath(o.Path), Remote: o.Remote,
-		Operation: n.authOperation(o.Path), Outcome: translate.Outcome(err), Code: errs.Code(err),
+		Type:      audit.TypeRequest,
+		RequestID: o.RecordID(),
+		Trace:     o.Trace,
+		Method:    gate.ScrubMethod(o.Method),
+		Path:      gate.ScrubPath(o.Path),
+		Remote:    o.Remote,
+		Operation: n.authOperation(o.Path),
+		Outcome:   translate.Outcome(err),
+		Code:      errs.Code(err),
 	}
-	if rec.Code == "internal" { // errs.Code returns "internal" for an uncoded error from the HTTP layer, which is still a refusal
+	if rec.Code == "internal" { // an error from the HTTP layer may have no code, but is still a rejection
 		rec.Outcome = audit.OutcomeRefused
 	}
-	if c == nil || c.Token == nil {
-		if c != nil {
-			rec.Fields, rec.Application = c.RefusalFields, c.RefusedApplication
-		}
-		if c != nil && c.refusedToken != nil { // the refused token may be stolen, so record its owner
-			rec.Accessor, rec.DisplayName, rec.Application = c.refusedToken.Accessor, c.refusedToken.DisplayName, c.refusedToken.Application
-			owner := callerWith(c.View, c.refusedToken, c.Remote)
-			rec.Fields = gate.WithCaller(rec.Fields, &owner)
-		}
-		n.Audit.Refuse(rec, sourceOf(o.Remote))
-		return
+	if c != nil {
+		c.describeCaller(rec)
 	}
-	rec.Accessor, rec.DisplayName, rec.Policies, rec.Application = c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Policies, c.Caller.Application
-	rec.Fields = gate.WithCaller(nil, &c.Caller)
-	if c.Caller.Public {
-		n.Audit.Refuse(rec, c.anonymousSource())
-		return
-	}
-	if errors.Is(err, errs.RateLimited) || errors.Is(err, errs.ApplicationBlocked) || c.Uncounted {
-		// Rate-limited and blocked callers could flood the audit log, so throttle their records per
-		// token.
-		n.Audit.Refuse(rec, c.Caller.Accessor)
+
+	if source, throttled := throttleSource(o, c, err); throttled {
+		n.Audit.Refuse(rec, source)
 		return
 	}
 	if err := n.Audit.Append(rec); err != nil {
 		n.Audit.AppendLate(rec)
+	}
+}
+
+// throttleSource decides whether the record of a rejection is throttled, and whose limit it counts against. This
+// exception to invariant 1 (nothing happens without an audit record) covers only requests that had no effect, and that
+// their sender could repeat without limit.
+func throttleSource(o Origin, c *Call, err error) (source string, throttled bool) {
+	switch {
+	case c == nil || c.Token == nil:
+		return o.Source(), true
+	case c.Caller.Public:
+		return c.anonymousSource(), true
+	case errors.Is(err, errs.RateLimited), errors.Is(err, errs.ApplicationBlocked), c.Uncounted:
+		return c.Caller.Accessor, true
+	}
+	return "", false
+}
+
+// describeCaller adds what is known about the sender of a rejected request to its record.
+func (c *Call) describeCaller(rec *audit.Record) {
+	switch {
+	case c.Token != nil:
+		rec.Accessor = c.Caller.Accessor
+		rec.DisplayName = c.Caller.DisplayName
+		rec.Application = c.Caller.Application
+		rec.Policies = c.Caller.Policies
+		rec.Fields = gate.WithCaller(nil, &c.Caller)
+
+	case c.refusedToken != nil: // the token may be stolen, so record its owner
+		owner := callerWith(c.View, c.refusedToken, c.Remote)
+		rec.Accessor = owner.Accessor
+		rec.DisplayName = owner.DisplayName
+		rec.Application = owner.Application
+		rec.Fields = gate.WithCaller(c.RefusalFields, &owner)
+
+	default:
+		rec.Application = c.RefusedApplication
+		rec.Fields = c.RefusalFields
 	}
 }
 
@@ -88,11 +116,19 @@ func (n *Node) authOperation(path string) string {
 // request's outcome is already in the audit log.
 func (n *Node) Withhold(c *Call, err error) {
 	n.Audit.AppendLate(&audit.Record{
-		Type: audit.TypeOutcome, RequestID: c.RecordID(), Trace: c.Trace,
-		Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
-		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
-		Operation: n.authOperation(c.Path), Outcome: audit.OutcomeWithheld, Code: errs.Code(err),
-		Fields: gate.WithCaller(nil, &c.Caller),
+		Type:        audit.TypeOutcome,
+		RequestID:   c.RecordID(),
+		Trace:       c.Trace,
+		Method:      c.Method,
+		Path:        gate.ScrubPath(c.Path),
+		Remote:      c.Remote,
+		Accessor:    c.Caller.Accessor,
+		DisplayName: c.Caller.DisplayName,
+		Application: c.Caller.Application,
+		Operation:   n.authOperation(c.Path),
+		Outcome:     audit.OutcomeWithheld,
+		Code:        errs.Code(err),
+		Fields:      gate.WithCaller(nil, &c.Caller),
 	})
 }
 

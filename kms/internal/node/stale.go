@@ -33,11 +33,22 @@ type BeginOptions struct {
 // kinds of record reach every serving node before their creation is acknowledged. Errors about
 // those records need not be listed.
 var missingErrors = []*errs.Error{
-	errs.InvalidToken, errs.InvalidCredentials, errs.TokenNotFound, errs.NotFound, errs.NoMount, errs.KeyNotFound, errs.KeyDeleted, errs.VersionTooNew,
-	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey, errs.InvalidGrant, errs.ApprovalRequired,
+	errs.InvalidToken,
+	errs.InvalidCredentials,
+	errs.TokenNotFound,
+	errs.NotFound,
+	errs.NoMount,
+	errs.KeyNotFound,
+	errs.KeyDeleted,
+	errs.VersionTooNew,
+	errs.IssuerNotFound,
+	errs.ProfileNotFound,
+	errs.NoSigningKey,
+	errs.InvalidGrant,
+	errs.ApprovalRequired,
 }
 
-func IsMissing(err error) bool {
+func isMissing(err error) bool {
 	return err != nil && slices.ContainsFunc(missingErrors, func(e *errs.Error) bool { return errors.Is(err, e) })
 }
 
@@ -47,25 +58,35 @@ func IsMissing(err error) bool {
 func (c *Call) NoteMissing() { c.missed = true }
 
 // NoteItemError calls NoteMissing if the error of a batch item is for a missing record.
-func (c *Call) NoteItemError(err error) { c.missed = c.missed || IsMissing(err) }
+func (c *Call) NoteItemError(err error) { c.missed = c.missed || isMissing(err) }
 
-// NeedsLatest reports whether a call must be retried on the latest state. A retry is needed if the
-// call found a record missing and this node may be behind.
+// NeedsLatest reports whether a call that ended with err must be retried on the latest state, because it would report
+// a record as missing although this node may be behind (invariant 6: no node responds from a state that may be stale).
 func (n *Node) NeedsLatest(c *Call, err error) bool {
-	missed := IsMissing(err) || c.missed && (err == nil || errors.Is(err, errs.LoginRefused))
-	return !c.Fenced && missed && n.Replica.MayBeStale()
+	return !c.Fenced && c.reportsMissing(err) && n.Replica.MayBeStale()
+}
+
+// reportsMissing reports whether the response to a call that ended with err depends on the absence of a record.
+func (c *Call) reportsMissing(err error) bool {
+	if isMissing(err) {
+		return true
+	}
+	mayDependOnLookup := err == nil || errors.Is(err, errs.LoginRefused)
+	return c.missed && mayDependOnLookup
 }
 
 // BeginAt is like Begin, but first waits briefly for the state to be as recent as opts
 // requires. Besides Begin's errors, it returns errs.NoLease if the node stays behind or the leader
 // does not respond, and errs.IndexUnknown if opts.Index is beyond the leader's raft log.
 func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call, error) {
-	latest := opts.Latest && n.Replica.MayBeStale()
-	if n.Replica.View() != nil && (latest || opts.Index > n.Replica.StateIndex()) {
-		if err := n.Replica.AwaitFresh(ctx, opts.Index, latest); err != nil {
+	askLeader := opts.Latest && n.Replica.MayBeStale()
+	mustWait := askLeader || opts.Index > n.Replica.StateIndex()
+	if mustWait && n.Replica.View() != nil {
+		if err := n.Replica.AwaitFresh(ctx, opts.Index, askLeader); err != nil {
 			return nil, err
 		}
 	}
+
 	begin := n.Begin
 	if opts.DeferAudit {
 		begin = n.BeginUnaudited
@@ -74,15 +95,27 @@ func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call,
 	if err != nil {
 		return nil, err
 	}
+
 	c.Fenced = opts.Latest
 	if opts.Previous != nil {
-		c.RateChecked, c.Kept = opts.Previous.RateChecked, opts.Previous.Kept
-		c.keepWaiting = opts.Previous.keepWaiting
-		if opts.Previous.UseConsumed { // the previous attempt already counted against the token's use limit; do not count it twice
-			c.Token, c.Login, c.UseConsumed, c.Caller = opts.Previous.Token, opts.Previous.Login, true, opts.Previous.Caller
-		}
+		c.continueFrom(opts.Previous)
 	}
 	return c, nil
+}
+
+// continueFrom keeps a second attempt at a request from counting against a rate limit or a use limit again. It leaves
+// authView unset, so Reauthenticate still checks the caller.
+func (c *Call) continueFrom(previous *Call) {
+	c.RateChecked = previous.RateChecked
+	c.Kept = previous.Kept
+	c.keepWaiting = previous.keepWaiting
+
+	if previous.UseConsumed {
+		c.UseConsumed = true
+		c.Token = previous.Token
+		c.Login = previous.Login
+		c.Caller = previous.Caller
+	}
 }
 
 // StateIndex returns the index of the state that the call read or wrote. A later request that
@@ -93,7 +126,8 @@ func (c *Call) StateIndex() uint64 { return c.View.Index }
 // includes the command, and therefore every write acknowledged before the call.
 func (n *Node) MoveTo(c *Call, done machine.Applied) {
 	if v := n.Replica.View(); v != nil && done.State != nil && v.Index >= done.State.Index {
-		c.View, c.Fenced = v, true
+		c.View = v
+		c.Fenced = true
 	}
 }
 
@@ -113,7 +147,8 @@ func (n *Node) Fence(ctx context.Context, c *Call) error {
 	if err != nil || v == nil {
 		return n.Replica.LeaderIndexError(err)
 	}
-	c.View, c.Fenced = v, true
+	c.View = v
+	c.Fenced = true
 	return nil
 }
 

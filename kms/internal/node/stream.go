@@ -19,7 +19,9 @@ func (n *Node) Stream(c *Call, w io.Writer, write func(io.Writer) error) error {
 	if err == nil {
 		return nil
 	}
-	if refusal := n.Confirm(c); refusal != nil { // if Confirm fails too, report its error, which names the cause (such as errs.Sealed)
+
+	// If Confirm fails too, its error names the cause, such as errs.Sealed.
+	if refusal := n.Confirm(c); refusal != nil {
 		err = refusal
 	}
 	n.Withhold(c, translate.Error(err))

@@ -13,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -31,16 +30,19 @@ func (n *Node) CountUse(c *Call) error {
 	if err := n.LimitToken(c); err != nil {
 		return err
 	}
+
 	// Do not use the request's context: the outcome must be audited even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
-	after, err := n.spendUse(ctx, c, c.Token)
+	after, err := n.spendUse(ctx, c)
 	if err != nil {
 		c.refusedToken = c.Token
-		c.Token, c.Caller = nil, policy.Caller{} // the call is now unauthenticated
+		c.clearCaller()
 		return err
 	}
-	c.Token, c.UseConsumed = after, true
+
+	c.Token = after
+	c.UseConsumed = true
 	return nil
 }
 
@@ -51,13 +53,20 @@ func (n *Node) CountUse(c *Call) error {
 //
 // Errors: errs.InvalidToken if another request exhausted the token first, errs.OutcomeUnknown, and
 // the errors of any replicated write.
-func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*authstate.Token, error) {
+func (n *Node) spendUse(ctx context.Context, c *Call) (*authstate.Token, error) {
 	id := random.ProposalID()
 	rec := audit.Record{
-		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
-		Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
-		Application: t.Application, Policies: t.Policies, Remote: c.Remote, Proposal: hex.EncodeToString(id),
-		Fields: gate.WithCaller(nil, &c.Caller),
+		Type:        audit.TypeIntent,
+		RequestID:   c.RequestID,
+		Trace:       c.Trace,
+		Operation:   "auth/token/use",
+		Accessor:    c.Token.Accessor,
+		DisplayName: c.Token.DisplayName,
+		Application: c.Token.Application,
+		Policies:    c.Token.Policies,
+		Remote:      c.Remote,
+		Proposal:    hex.EncodeToString(id),
+		Fields:      gate.WithCaller(nil, &c.Caller),
 	}
 	intent := rec
 	if err := n.Audit.Append(&intent); err != nil {
@@ -66,27 +75,40 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*auth
 		}
 		n.Audit.AppendLate(&intent)
 	}
-	use := &authstate.UseToken{Hash: t.Hash}
-	if c.Streams {
-		use.Keep = int64(maxStream)
-	}
-	done, err := n.Proposer.Propose(ctx, id, state.At(use, c.View.Membership.Level))
-	n.MoveTo(c, done)
-	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, stateerr.ErrTokenMissing) {
-		err = errs.InvalidToken // the token was exhausted, expired or revoked after it was looked up
-	}
-	after, ok := done.Result.(*authstate.Token)
-	if err == nil && !ok {
-		// The command was applied but its result is unavailable.
-		err = errs.Errorf(errs.OutcomeUnknown, "the request wasn't handled, but it consumed one of the token's uses; the number of remaining uses is unknown")
-	}
-	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
+
+	after, err := n.commitUse(ctx, c, id)
+
+	rec.Type = audit.TypeOutcome
+	rec.Outcome = translate.Outcome(err)
+	rec.Code = errs.Code(err)
 	if err == nil {
 		rec.Fields = gate.WithCaller(map[string]string{"uses_left": fmt.Sprint(after.Uses)}, &c.Caller)
 	}
 	n.Audit.AppendLate(&rec)
+	return after, err
+}
+
+// commitUse proposes the command of spendUse, and returns the token with its remaining uses.
+func (n *Node) commitUse(ctx context.Context, c *Call, id []byte) (*authstate.Token, error) {
+	use := &authstate.UseToken{Hash: c.Token.Hash}
+	if c.Streams {
+		use.Keep = int64(maxStream)
+	}
+
+	done, err := n.Proposer.Propose(ctx, id, state.At(use, c.View.Membership.Level))
+	n.MoveTo(c, done)
+	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, stateerr.ErrTokenMissing) {
+		return nil, errs.InvalidToken // the token was exhausted, expired, or revoked after it was looked up
+	}
 	if err != nil {
 		return nil, err
+	}
+
+	after, ok := done.Result.(*authstate.Token)
+	if !ok { // the command was applied, but its result is unavailable
+		return nil, errs.Errorf(errs.OutcomeUnknown,
+			"the request wasn't handled, but it consumed one of the token's uses; "+
+				"the number of remaining uses is unknown")
 	}
 	return after, nil
 }
@@ -95,7 +117,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*auth
 // unauthenticated.
 func (c *Call) spendLogin() error {
 	if err := c.Login.SpendUse(c); err != nil {
-		c.Token, c.Login, c.Caller = nil, nil, policy.Caller{}
+		c.clearCaller()
 		return err
 	}
 	c.UseConsumed = true

@@ -21,21 +21,18 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Write runs an operation that changes replicated state, and returns the state machine's result. It
-// checks policy, calls build, syncs an intent record to the audit log, commits the command and
-// audits the outcome. build validates the request and returns the command, or nil if nothing needs
-// to change.
+// buildFunc validates a request and returns its command, or nil if nothing needs to change.
+type buildFunc = func(a *gate.Admission) (state.Command, error)
+
+// Write runs an operation that changes the replicated state, and returns the state machine's result. After a success,
+// c.View includes the change.
 //
-// A request repeated under an idempotency key returns the first result; see Call.Idempotent. If a
-// concurrent change invalidated the command, the state is unchanged and the error satisfies
-// errs.IsStale.
-//
-// If the command commits while the audit log is unavailable, Write succeeds with a warning. The
-// outcome record is then written when the audit log recovers. If the audit disk has failed
-// permanently, Write returns errs.OutcomeUnknown, because the audit log will never show an outcome.
-// It does so in both cases if the operation has a Then.
-func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *gate.Admission) (state.Command, error)) (any, error) {
+// A request that is retried with an idempotency key returns the first result; see [Call.Idempotent]. If a concurrent
+// change invalidated the command, the state is unchanged and the error satisfies errs.IsStale.
+func (n *Node) Write(ctx context.Context, c *Call, op Operation, build buildFunc) (any, error) {
 	began := raftstore.BootTime()
+
+	// Catch up with the leader, and check the caller's token and policies.
 	if err := n.Fence(ctx, c); err != nil {
 		n.Reject(c.Origin, c, err)
 		return nil, err
@@ -44,24 +41,14 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if err != nil {
 		return nil, err
 	}
-	if result, again, err := c.Repeated(a); again {
-		if err == nil {
-			err = n.AwaitBarrier(ctx, c)
-		}
-		return result, n.Finish(c, a, err)
+
+	if c.EarlierResult() != nil {
+		return n.repeatResult(ctx, c, a)
 	}
-	cmd, err := build(a)
-	if cmd != nil && err == nil {
-		cmd = state.At(cmd, c.View.Membership.Level)
-		err = n.Replica.AwaitLevel(ctx, cmd)
-	}
-	if cmd == nil && err == nil {
-		// This node sees nothing to change, but its state may be stale. For example, a deposed
-		// leader may never have seen the token that it is asked to revoke. Ask for a retry on the
-		// latest state.
-		c.NoteMissing()
-	}
-	if err = translate.Error(err); n.NeedsLatest(c, err) {
+
+	// Build the command.
+	cmd, err := n.prepare(ctx, c, a, build)
+	if n.NeedsLatest(c, err) {
 		return nil, errs.Stale(err)
 	}
 	if c.Once != nil {
@@ -70,64 +57,175 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if err != nil {
 		return nil, n.Finish(c, a, err)
 	}
-	if cmd == nil && c.SkipsBarrier {
-		return nil, n.Finish(c, a, nil)
+
+	// If there is nothing to change, an earlier request may have made the change, which must first reach every node.
+	if cmd == nil {
+		if c.SkipsBarrier {
+			return nil, n.Finish(c, a, nil)
+		}
+		if c.Once == nil {
+			return nil, n.Finish(c, a, n.AwaitBarrier(ctx, c))
+		}
+		a.Note(wire.AuditUnchanged, "true") // commit still has to store the idempotency key
 	}
-	// Even a write that changes nothing waits in AwaitBarrier. An earlier request may have made the
-	// same change, and that change may not have reached every node yet.
-	unchanged := cmd == nil
-	if unchanged && c.Once == nil {
-		return nil, n.Finish(c, a, n.AwaitBarrier(ctx, c))
-	}
-	if unchanged {
-		// Commit a no-op to store the idempotency key. Without the key, a retry would run again and
-		// could undo another caller's later change.
-		cmd = &clusterstate.Tick{}
-		a.Note(wire.AuditUnchanged, "true")
-	}
-	id := random.ProposalID()
-	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
-		return nil, err
+
+	// Record the intent. From here on, every path records an outcome.
+	proposal := random.ProposalID()
+	if err := a.Intent(hex.EncodeToString(proposal)); err != nil {
+		return nil, translate.Error(err)
 	}
 	if err := cmp.Or(checkAbandoned(ctx, began), n.confirmWrite(c)); err != nil {
 		return nil, cmp.Or(n.Record(a, err), err)
 	}
-	ctx, cancel := replica.Detach(ctx)
-	defer cancel()
-	done, err := n.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Once: c.Once, Caller: c.Authority(), Rights: c.Rights(), Mount: c.MountBasis(), Command: cmd})
-	if c.Replayed = done.Replayed; c.Replayed || errors.Is(err, errs.IdempotencyMismatch) || errors.Is(err, errs.IdempotencySpent) {
-		a.Note("idempotent", "repeated") // a concurrent request used the idempotency key first
+
+	// Commit the command, and record the outcome.
+	result, err := n.commit(ctx, c, a, proposal, cmd)
+	if err == nil {
+		err = op.afterCommit(a, result)
 	}
-	if unchanged && err == nil {
+	return result, n.recordOutcome(c, a, op, err)
+}
+
+// repeatResult responds to a retry with the result of the first request (invariant 5: a retried request takes effect
+// only once). The first request may still be waiting for the revocation barrier, so the retry waits too.
+func (n *Node) repeatResult(ctx context.Context, c *Call, a *gate.Admission) (any, error) {
+	result, _, err := c.Repeated(a)
+	if err == nil {
 		err = n.AwaitBarrier(ctx, c)
 	}
-	if err == nil {
-		c.Committed(done)
-		if op.NoteResult != nil {
-			op.NoteResult(a)
-		}
-		if op.Then != nil {
-			err = translate.Error(op.Then(a, done.Result))
+	return result, n.Finish(c, a, err)
+}
+
+// prepare builds the command in a form that every node understands (invariant 10: a new command or field needs a
+// feature level). It returns a nil command if nothing needs to change.
+func (n *Node) prepare(ctx context.Context, c *Call, a *gate.Admission, build buildFunc) (state.Command, error) {
+	cmd, err := build(a)
+	if err != nil {
+		return nil, translate.Error(err)
+	}
+	if cmd == nil {
+		// This node's state may be stale. For example, a deposed leader may never have seen the token that it is asked
+		// to revoke. Ask for a retry on the latest state.
+		c.NoteMissing()
+		return nil, nil
+	}
+
+	cmd = state.At(cmd, c.View.Membership.Level)
+	return cmd, translate.Error(n.Replica.AwaitLevel(ctx, cmd))
+}
+
+// confirmWrite makes the last checks that the state machine can't make itself (invariant 7: a command has no effect if
+// its caller has lost access).
+func (n *Node) confirmWrite(c *Call) error {
+	if c.Login != nil { // a command can name a token, but not a role ID and secret ID
+		return n.Confirm(c)
+	}
+
+	latest := n.Replica.View()
+	if latest == nil { // the node is sealed, so the proposal will fail
+		return nil
+	}
+	return c.confirmForOlderCluster(latest)
+}
+
+// confirmForOlderCluster stands in for two checks that the state machine lacks below state.MountCheckLevel: that a
+// console session's token still exists, and that the mount hasn't moved.
+func (c *Call) confirmForOlderCluster(latest *replica.View) error {
+	if min(latest.Membership.Level, c.View.Membership.Level) >= state.MountCheckLevel {
+		return nil
+	}
+
+	if c.Token != nil {
+		token := cmp.Or(latest.Token(c.Token.Hash), c.Token)
+		if !access.TokenAlive(latest, token, c.Now()) {
+			return errs.InvalidToken
 		}
 	}
-	switch closeErr := n.Record(a, err); {
-	case closeErr == nil || err != nil:
-	case op.Then != nil:
-		err = errs.Errorf(errs.OutcomeUnknown, "the change is done, but its response is withheld, because the audit log cannot be written")
+	if err := c.confirmMount(latest); err != nil {
+		return errs.Stale(err)
+	}
+	return nil
+}
+
+// commit proposes cmd and waits for its result, even if the client disconnects. The proposal names the caller, its
+// policies, and the mount, so that the state machine can reject it if they have changed; see state.State.CheckCaller.
+//
+// A nil cmd stores only the idempotency key. Without that key, a retry would run again, and could undo another caller's
+// later change.
+func (n *Node) commit(ctx context.Context, c *Call, a *gate.Admission, id []byte, cmd state.Command) (any, error) {
+	ctx, cancel := replica.Detach(ctx)
+	defer cancel()
+
+	unchanged := cmd == nil
+	if unchanged {
+		cmd = &clusterstate.Tick{}
+	}
+	done, err := n.Proposer.ProposeFor(ctx, &state.Numbered{
+		Proposal: id,
+		Once:     c.Once,
+		Caller:   c.Authority(),
+		Rights:   c.Rights(),
+		Mount:    c.MountBasis(),
+		Command:  cmd,
+	})
+
+	c.Replayed = done.Replayed
+	if done.Replayed || errors.Is(err, errs.IdempotencyMismatch) || errors.Is(err, errs.IdempotencySpent) {
+		a.Note("idempotent", "repeated") // a concurrent request used the idempotency key first
+	}
+	if err != nil {
+		return done.Result, err
+	}
+
+	if unchanged {
+		if err := n.AwaitBarrier(ctx, c); err != nil {
+			return done.Result, err
+		}
+	}
+	c.Committed(done)
+	return done.Result, nil
+}
+
+// afterCommit runs the operation's optional callbacks.
+func (op Operation) afterCommit(a *gate.Admission, result any) error {
+	if op.NoteResult != nil {
+		op.NoteResult(a)
+	}
+	if op.Then != nil {
+		return translate.Error(op.Then(a, result))
+	}
+	return nil
+}
+
+// recordOutcome audits a proposed write that ended with opErr, and returns the error for the client.
+//
+// A committed write is never reported as failed just because its outcome can't be recorded (invariant 5: an unknown
+// outcome is reported as unknown). The client gets a warning if the record is delayed, and errs.OutcomeUnknown if the
+// record is lost.
+func (n *Node) recordOutcome(c *Call, a *gate.Admission, op Operation, opErr error) error {
+	auditErr := n.Record(a, opErr)
+	if translate.IsConflict(opErr) {
+		return errs.Stale(opErr)
+	}
+	if opErr != nil || auditErr == nil {
+		return opErr
+	}
+
+	if op.Then != nil { // the response has used a key, so it needs a durable record (invariant 1)
+		err := errs.Errorf(errs.OutcomeUnknown,
+			"the change is done, but its response is withheld, because the audit log cannot be written")
 		n.Withhold(c, err)
-	default:
-		err = c.WarnUnrecorded("the change", closeErr)
+		return err
 	}
-	if translate.IsConflict(err) {
-		err = errs.Stale(err)
-	}
-	return done.Result, err
+	return c.WarnUnrecorded("the change", auditErr)
 }
 
 // Committed sets the call's view to the state that its write produced, so that the response
 // reflects the write.
 func (c *Call) Committed(done machine.Applied) {
-	c.barrier, c.Replayed, c.View = done.Barrier, done.Replayed, c.View.WithState(done.State)
+	c.View = c.View.WithState(done.State)
+	c.Replayed = done.Replayed
+	c.barrier = done.Barrier
 	c.MustFinish()
 }
 
@@ -156,7 +254,7 @@ func (n *Node) AwaitBarrier(ctx context.Context, c *Call) error {
 // revocation or deletion is not found, because scripts take that error to mean that the target is
 // gone on every node.
 func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
-	if n.NeedsLatest(c, err) { // err may be due to stale state; the request is retried on the latest state, and waits then
+	if n.NeedsLatest(c, err) { // the request will be retried on the latest state, and waits then
 		return err
 	}
 	return cmp.Or(n.AwaitBarrier(ctx, c), err)
@@ -184,26 +282,6 @@ func checkAbandoned(ctx context.Context, began time.Duration) error {
 		return nil
 	}
 	return errs.Errorf(errs.Busy, "the client disconnected before the write started; nothing was written")
-}
-
-// confirmWrite runs just before a write is proposed, and rechecks what the state machine cannot: a
-// role id and secret id in place of a token and, below state.MountCheckLevel, the mount and a console
-// session whose token is gone. An error for the mount satisfies errs.IsStale.
-func (n *Node) confirmWrite(c *Call) error {
-	if c.Login != nil {
-		return n.Confirm(c)
-	}
-	v := n.Replica.View()
-	if v == nil || v.Membership.Level >= state.MountCheckLevel && c.View.Membership.Level >= state.MountCheckLevel {
-		return nil
-	}
-	if c.Token != nil && !access.TokenAlive(v, cmp.Or(v.Token(c.Token.Hash), c.Token), c.Now()) {
-		return errs.InvalidToken
-	}
-	if err := c.stillMounted(v); err != nil {
-		return errs.Stale(err)
-	}
-	return nil
 }
 
 // Authority returns the hash of the token that must still exist when this call's command is

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
@@ -15,10 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/raftstore"
 )
 
 // A request must not sign with a key version that was suspended or compromised after the request
@@ -67,17 +64,6 @@ func TestSlowRequestCannotSignWithDisabledVersion(t *testing.T) {
 	})
 	if !errors.Is(err, errs.VersionState) {
 		t.Errorf("suspended before the answer was ready: %v", err)
-	}
-	// A routine rotation must not fail requests, so a retired version has a short grace period.
-	v := n.Core.Replica.View()
-	signer := signingVersion(n, "acme")
-	retired := *signer
-	retired.State, retired.RemoveAt = keystate.Retired, 1
-	for ago, want := range map[time.Duration]error{time.Second: nil, time.Minute: errs.Busy} {
-		retired.Retired = time.Now().Add(-ago).UnixNano()
-		if err := node.MayProduce(v, signer, &retired); !errors.Is(err, want) {
-			t.Errorf("%s after the retirement: %v", ago, err)
-		}
 	}
 }
 
@@ -187,11 +173,6 @@ func TestActiveResultIsWithheldIfKeyVersionIsDisabled(t *testing.T) {
 			if !errors.Is(err, want) || err == nil && out[0].Active != active {
 				t.Errorf("%s meanwhile, active %t: %d verdicts, %v", name, active, len(out), err)
 			}
-			retired := *i
-			retired.State, retired.RemoveAt = keystate.Retired, 1
-			if err := node.MayAccept(n.Core.Replica.View(), i, &retired); err != nil {
-				t.Errorf("a version that retired meanwhile: %v", err)
-			}
 		}
 	}
 }
@@ -200,15 +181,4 @@ func TestActiveResultIsWithheldIfKeyVersionIsDisabled(t *testing.T) {
 func signingVersion(n *kmstest.Node, issuer string) *keystate.KeyVersion {
 	v, mount := n.Core.Replica.View(), n.MountUUID()
 	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
-}
-
-// issuerstate.RetirementLag must exceed both raftstore.LongestLease and node.RetirementGrace.
-// RetirementLag is a separate constant because it affects replicated state, and so must stay fixed
-// even if the other two change.
-func TestRetirementLagCoversLeaseAndGrace(t *testing.T) {
-	t.Parallel()
-	const rounding = time.Second
-	if need := max(raftstore.LongestLease, node.RetirementGrace) + rounding; issuerstate.RetirementLag*time.Second < need {
-		t.Errorf("RetirementLag is %d s, want at least %v", issuerstate.RetirementLag, need)
-	}
 }
