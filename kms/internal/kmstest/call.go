@@ -43,6 +43,14 @@ func (n *Node) LoginCall(remote string) *node.Call {
 	return n.Begin("POST", authstate.LoginPath, remote)
 }
 
+// AuthenticateApplication authenticates a call with a role ID and a secret ID, in the same steps as the HTTP layer.
+func (n *Node) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
+	if err := n.AppRole.IdentifyApplication(c, roleID, secretID); err != nil {
+		return err
+	}
+	return n.Core.Reauthenticate(c)
+}
+
 // BasicCall starts a request authenticated by a role id and secret id, as with HTTP Basic. It first
 // creates a role and an application, both named "shop". The application gets the policy "p", which
 // allows update on jwt/*.
