@@ -1,190 +1,32 @@
-package api
+package api_test
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"mime"
 	"net/http"
-	"net/http/httptest"
-	"reflect"
-	"strconv"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
-
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/client/wire"
 )
-
-// newCheckedServer is like New, but t fails if a handler sends a response that the OpenAPI document doesn't describe.
-// Responses contain secrets, so they are checked as they are written and never kept.
-func newCheckedServer(t testing.TB, cfg Config) *Server {
-	if _, isTest := t.(*testing.T); !isTest {
-		return New(cfg)
-	}
-	areas := Areas(cfg.Service)
-	for _, area := range areas {
-		for _, r := range area.Routes {
-			r.Handler = r.Handler.After(func(rq *rest.Request) error {
-				if recorder, ok := rq.W.(*httptest.ResponseRecorder); ok {
-					rq.W = checkedRecorder{recorder, t, rq}
-				}
-				return nil
-			})
-		}
-	}
-	return rest.NewServer(cfg, areas)
-}
-
-type checkedRecorder struct {
-	*httptest.ResponseRecorder
-	t  testing.TB
-	rq *rest.Request
-}
-
-func (w checkedRecorder) WriteHeader(status int) {
-	w.ResponseRecorder.WriteHeader(status)
-	w.check(nil)
-}
-
-// Write checks a body that is written in one piece. That leaves out streams and bodies of more than 64 KiB.
-func (w checkedRecorder) Write(body []byte) (int, error) {
-	if w.Header().Get("Content-Length") == strconv.Itoa(len(body)) && len(body) <= 64<<10 {
-		w.check(body)
-	}
-	return w.ResponseRecorder.Write(body)
-}
-
-func (w checkedRecorder) check(body []byte) {
-	if err := strictDocument().check(w.rq.Route.FullPath(), w.rq.Origin.Method, w.Code, w.Header(), body); err != nil {
-		w.t.Errorf("%s %s: a response with the status %d doesn't match api/openapi.json; run scripts/generate, or "+
-			"correct what the handler declares: %v", w.rq.Origin.Method, w.rq.Origin.Path, w.Code, err)
-	}
-}
-
-// document is the tests' copy of the OpenAPI document, which forbids unknown fields.
-type document struct {
-	root     any
-	mu       sync.Mutex           // guards compiler
-	compiler *jsonschema.Compiler // compiles each schema once, when it is first needed
-}
-
-// documentURL is never fetched. The compiler would resolve a relative name against the working directory, and fail if
-// that path has a space.
-const documentURL = "https://schema.invalid/openapi.json"
-
-var strictDocument = sync.OnceValue(func() *document {
-	root, err := jsonschema.UnmarshalJSON(bytes.NewReader(openAPIDocument))
-	d := &document{root: root, compiler: jsonschema.NewCompiler()}
-	forbidUnknownFields(root, false)
-	d.compiler.AssertFormat()
-	if err := cmp.Or(err, d.compiler.AddResource(documentURL, root)); err != nil {
-		panic(err)
-	}
-	return d
-})
-
-// forbidUnknownFields restricts each schema where it describes a whole value. It leaves the named schemas as they are,
-// because allOf combines them with further fields.
-func forbidUnknownFields(node any, isWholeValue bool) {
-	switch node := node.(type) {
-	case []any:
-		for _, item := range node {
-			forbidUnknownFields(item, false)
-		}
-	case map[string]any:
-		for key, child := range node {
-			if fields, ok := child.(map[string]any); ok && key == "properties" {
-				for _, field := range fields {
-					forbidUnknownFields(field, true)
-				}
-			} else {
-				forbidUnknownFields(child, key == "schema" || key == "items" || key == "additionalProperties")
-			}
-		}
-		if isWholeValue && cmp.Or(node["$ref"], node["allOf"], node["anyOf"], node["oneOf"], node["properties"]) != nil {
-			node["unevaluatedProperties"] = false
-		}
-	}
-}
-
-// lookup returns the object at a JSON pointer, or nil.
-func (d *document) lookup(pointer string) map[string]any {
-	node, _ := d.root.(map[string]any)
-	for _, name := range strings.Split(pointer, "/")[1:] {
-		node, _ = node[strings.ReplaceAll(name, "~1", "/")].(map[string]any)
-	}
-	return node
-}
-
-// check compares a response with the document. If body is nil, it compares only the status.
-func (d *document) check(path, method string, status int, header http.Header, body []byte) error {
-	escape := strings.NewReplacer("/", "~1").Replace
-	method = strings.NewReplacer("list", "get", "put", "post").Replace(strings.ToLower(method))
-	responses := "#/paths/" + escape(path) + "/" + method + "/responses/"
-	at := responses + strconv.Itoa(status)
-	// A status that may come without a body lists none. If it does have one, that is an ordinary error.
-	isError := status >= 400 && body != nil && d.lookup(at+"/content") == nil
-	if d.lookup(at) == nil || isError {
-		// The default response is only an error, unless the operation has its own.
-		if at = responses + "default"; d.lookup(at) == nil || status < 400 && d.lookup(at)["$ref"] != nil {
-			return fmt.Errorf("the operation doesn't list that status")
-		}
-	}
-	if shared, ok := d.lookup(at)["$ref"].(string); ok {
-		at = shared
-	}
-	mediaType, _, _ := mime.ParseMediaType(header.Get("Content-Type"))
-	switch at += "/content/" + escape(mediaType); {
-	case body == nil, method == "head": // a real server drops the body of a HEAD
-		return nil
-	case bytes.Contains(body, []byte(`"wrap_info":{`)) && status == http.StatusOK:
-		return d.validate("#/paths/~1v1~1sys~1wrapping~1wrap/post/responses/200/content/application~1json/schema", body)
-	case d.lookup(at) == nil:
-		return fmt.Errorf("the operation doesn't list the media type %s", mediaType)
-	case d.lookup(at+"/schema") == nil:
-		return nil
-	}
-	return d.validate(at+"/schema", body)
-}
-
-func (d *document) validate(pointer string, body []byte) error {
-	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	// Some of Vault's paths repeat the fields of data at the top level, for old clients.
-	envelope, _ := value.(map[string]any)
-	data, _ := envelope["data"].(map[string]any)
-	for name, field := range data {
-		if d.lookup("#/components/schemas/Envelope/properties")[name] == nil && name != "nodes" &&
-			reflect.DeepEqual(envelope[name], field) {
-			delete(envelope, name)
-		}
-	}
-	d.mu.Lock()
-	schema, err := d.compiler.Compile(documentURL + strings.NewReplacer("{", "%7B", "}", "%7D").Replace(pointer))
-	d.mu.Unlock()
-	if err != nil {
-		return err
-	}
-	return schema.Validate(value)
-}
 
 // The other tests pass only if their responses match, so this one shows that a mismatch would be noticed.
 func TestResponseCheckNoticesMismatches(t *testing.T) {
 	t.Parallel()
 	const path = "/v1/{mount}/sign/{name}"
-	s := newServer(t)
-	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
-	w := do(s, "POST", "/v1/transit/sign/k", rootToken, `{"batch_input":[{"input":"AAAA"}]}`)
-	if err := strictDocument().check(path, "PUT", w.Code, w.Header(), w.Body.Bytes()); err != nil {
+	root := resttest.Start(t)
+
+	root.Post("transit/keys/k", `{"type":"ed25519"}`)
+	resp := root.Post("transit/sign/k", `{"batch_input":[{"input":"AAAA"}]}`)
+	if err := resttest.OpenAPI().Check(path, "PUT", resp.Code, resp.Header(), resp.Body.Bytes()); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, change := range map[string][2]string{
 		"unknown field in the envelope": {`"lease_id"`, `"extra":1,"lease_id"`},
 		"unknown field in the data":     {`"batch_results"`, `"extra":1,"batch_results"`},
@@ -192,12 +34,12 @@ func TestResponseCheckNoticesMismatches(t *testing.T) {
 		"wrong type":                    {`"key_version":1`, `"key_version":"1"`},
 		"missing field":                 {`"lease_id":"",`, ``},
 	} {
-		body := strings.Replace(w.Body.String(), change[0], change[1], 1)
-		if strictDocument().check(path, "POST", w.Code, w.Header(), []byte(body)) == nil {
+		body := strings.Replace(resp.Body.String(), change[0], change[1], 1)
+		if resttest.OpenAPI().Check(path, "POST", resp.Code, resp.Header(), []byte(body)) == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
-	if strictDocument().check(path, "POST", http.StatusNoContent, nil, nil) == nil {
+	if resttest.OpenAPI().Check(path, "POST", http.StatusNoContent, nil, nil) == nil {
 		t.Error("an unlisted status was accepted")
 	}
 }
@@ -206,10 +48,11 @@ func TestResponseCheckNoticesMismatches(t *testing.T) {
 func TestGatewayDenialsPromiseNoBody(t *testing.T) {
 	t.Parallel()
 	for _, status := range []string{"401", "403"} {
-		response := strictDocument().lookup("#/paths/~1v1~1jwt~1authorize~1{issuer}/get/responses/" + status)
-		if response == nil || response["content"] != nil {
-			t.Errorf("the status %s is described as %v", status, response)
+		response := resttest.OpenAPI().Lookup("#/paths/~1v1~1jwt~1authorize~1{issuer}/get/responses/" + status)
+		if response == nil {
+			t.Errorf("the document doesn't describe the status %s", status)
 		}
+		resttest.WantEqual(t, "the content of a "+status, response["content"], nil)
 	}
 }
 
@@ -223,7 +66,7 @@ func TestOnlyRequestsThatUpdateNothingHaveDefaults(t *testing.T) {
 		{"DataKeyRequest", "bits", json.Number("256")},
 		{"AppRoleRequest", "bind_secret_id", nil},
 	} {
-		body := bodySchema{properties: strictDocument().lookup("#/components/schemas/" + c.request + "/properties")}
+		body := bodySchema{properties: resttest.OpenAPI().Lookup("#/components/schemas/" + c.request + "/properties")}
 		if got := body.schemaOf(c.field)["default"]; got != c.want {
 			t.Errorf("the default of %s in %s is %#v, want %#v", c.field, c.request, got, c.want)
 		}
@@ -233,29 +76,79 @@ func TestOnlyRequestsThatUpdateNothingHaveDefaults(t *testing.T) {
 func TestOpenAPIDocumentIsServed(t *testing.T) {
 	t.Parallel()
 	const path = "/v1/sys/internal/specs/openapi"
-	s := newServer(t)
-	do(s, "POST", "/v1/sys/policies/acl/no-sys", rootToken, `{"policy":"path \"sys/*\" { capabilities = [\"deny\"] }"}`)
+	root := resttest.Start(t)
+
+	root.Post("sys/policies/acl/no-sys", `{"policy":"path \"sys/*\" { capabilities = [\"deny\"] }"}`)
 	tokenWith := func(policy string) string {
-		w := do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":["`+policy+`"],"no_default_policy":true}`)
-		_, token, _ := strings.Cut(w.Body.String(), `"client_token":"`)
-		token, _, _ = strings.Cut(token, `"`)
-		return token
+		return root.CreateToken(fields{"policies": []string{policy}, "no_default_policy": true})
 	}
-	w := do(s, "GET", path, tokenWith("none"), "")
-	if w.Code != http.StatusOK || !bytes.Equal(w.Body.Bytes(), openAPIDocument) {
-		t.Errorf("a token without rules got the status %d and %d bytes", w.Code, w.Body.Len())
+
+	document, err := os.ReadFile("openapi.json")
+	if err != nil {
+		t.Fatal(err)
 	}
-	for code, w := range map[wire.Code]*httptest.ResponseRecorder{
-		wire.InvalidToken:        do(s, "GET", path, "", ""),
-		wire.PermissionDenied:    do(s, "GET", path, tokenWith("no-sys"), ""),
-		wire.WrappingUnsupported: from(s, loopback, "GET", path, "", wire.HeaderToken, rootToken, wire.HeaderWrapTTL, "60"),
-	} {
-		if !strings.Contains(w.Body.String(), `"code":"`+string(code)+`"`) {
-			t.Errorf("got the status %d, want the error %s", w.Code, code)
+
+	resp := root.As(tokenWith("none")).Get(path)
+	resp.WantStatus(http.StatusOK)
+	if !bytes.Equal(resp.Body.Bytes(), document) {
+		t.Errorf("a token without rules got %d bytes, want the %d of openapi.json", resp.Body.Len(), len(document))
+	}
+
+	root.Anonymous().Get(path).WantError(403, wire.InvalidToken, "")
+	root.As(tokenWith("no-sys")).Get(path).WantError(403, wire.PermissionDenied, "")
+	root.WithWrapTTL("60").Get(path).WantError(400, wire.WrappingUnsupported, "")
+
+	resp = root.Get("sys/audit/search?operation=sys/internal/specs/openapi&outcome=ok")
+	resp.WantBodyContains(`"records":[{`)
+}
+
+// The parsers of audit queries and OAuth forms don't read the structs that describe them in the OpenAPI document.
+// These tests keep the two in agreement.
+
+var nameList = regexp.MustCompile(`\w+(, \w+)+`)
+
+func TestDocumentedAuditParameters(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t)
+	root.CreateSampleIssuer()
+
+	for _, endpoint := range []string{"search", "count"} {
+		ask := func(query string) *resttest.Response { return root.Get("sys/audit/" + endpoint + "?" + query) }
+		// The parser lists what it accepts when it rejects a name or a value.
+		wantListed := func(query string, documented []string) {
+			t.Helper()
+			accepted := strings.Split(nameList.FindString(ask(query).WantValue("code", "bad_request").Value("errors")),
+				", ")
+			slices.Sort(accepted)
+			if !slices.Equal(accepted, slices.Sorted(slices.Values(documented))) {
+				t.Errorf("%s?%s: the parser accepts %q, and the document has %q", endpoint, query, accepted, documented)
+			}
 		}
-	}
-	w = do(s, "GET", "/v1/sys/audit/search?operation=sys/internal/specs/openapi&outcome=ok", rootToken, "")
-	if !strings.Contains(w.Body.String(), `"records":[{`) {
-		t.Errorf("the read has no audit record: %s", w.Body)
+		var names []string
+		documented := resttest.OpenAPI().Lookup("#/paths/~1v1~1sys~1audit~1" + endpoint + "/get")
+		for _, item := range documented["parameters"].([]any) {
+			parameter := item.(map[string]any)
+			if parameter["in"] != "query" {
+				continue
+			}
+			name, schema := parameter["name"].(string), parameter["schema"].(map[string]any)
+			names = append(names, name)
+			if values, ok := schema["enum"]; ok {
+				wantListed(name+"=other", strings.Fields(strings.Trim(fmt.Sprint(values), "[]")))
+			}
+			switch schema["type"] {
+			case "boolean":
+				ask(name + "=false").WantOK()
+				ask(name+"=other").WantValue("code", "bad_request")
+			case "integer":
+				ask("node=" + root.Server.KMS.Sys.Health().NodeID + "&key=acme&" + name + "=1").WantOK()
+				ask(name+"=other").WantValue("code", "bad_request")
+			case "array":
+				ask(name + "=key:a&" + name + "=key:b").WantOK()
+			default:
+				ask(name+"=a&"+name+"=b").WantValue("code", "bad_request")
+			}
+		}
+		wantListed("unknown=1", names)
 	}
 }

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"maps"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/rest"
 )
 
@@ -41,14 +42,14 @@ func bodySchemaOf(r *rest.Route) bodySchema {
 	path := strings.ReplaceAll(r.FullPath(), "/", "~1")
 	body := bodySchema{properties: map[string]any{}, required: map[string]bool{}}
 	if strings.Contains(r.Methods, "POST") {
-		body.add(strictDocument().lookup("#/paths/" + path + "/post/requestBody/content/application~1json/schema"))
+		body.add(resttest.OpenAPI().Lookup("#/paths/" + path + "/post/requestBody/content/application~1json/schema"))
 	}
 	return body
 }
 
 func (b bodySchema) add(schema map[string]any) {
 	if ref, ok := schema["$ref"].(string); ok {
-		schema = strictDocument().lookup(ref)
+		schema = resttest.OpenAPI().Lookup(ref)
 	}
 
 	properties, _ := schema["properties"].(map[string]any)
@@ -96,16 +97,16 @@ func plausibleValue(schema map[string]any) any {
 }
 
 // minimalBody returns only the required fields, with values that the server accepts wherever that is cheap to arrange.
-func minimalBody(p *provider, schema bodySchema, otherServer string) fields {
+func minimalBody(root *resttest.Client, schema bodySchema, otherServer string) fields {
 	body := fields{}
 	for name := range schema.required {
 		switch name {
 		case "token":
-			body[name] = p.must("auth/token/create", fields{"ttl": "1h"}).text("auth.client_token")
+			body[name] = root.CreateToken(fields{"ttl": "1h"})
 		case "accessor":
-			body[name] = p.must("auth/token/create", fields{"ttl": "1h"}).text("auth.accessor")
+			body[name] = root.Post("auth/token/create", fields{"ttl": "1h"}).WantOK().Value("auth.accessor")
 		case "secret_id_accessor":
-			body[name] = p.must("auth/approle/role/r/secret-id", nil).text("data.secret_id_accessor")
+			body[name] = root.Post("auth/approle/role/r/secret-id", "{}").WantOK().Value("data.secret_id_accessor")
 		case "secret_id", "role_id":
 			body[name] = "6f0c2d1e-93b7-4a58-8c41-5d27e9ab03f6"
 		case "jwks_url", "kubernetes_host", "leader_api_addr":
@@ -132,9 +133,9 @@ func minimalBody(p *provider, schema bodySchema, otherServer string) fields {
 }
 
 // asksFor reports whether an error complains about a field that the request didn't have.
-func asksFor(response answer, name string) bool {
+func asksFor(response *resttest.Response, name string) bool {
 	complaint := regexp.MustCompile(`missing '?` + name + `\b|\b` + name + `'? is (missing|required)`)
-	return response.text("field") == name || complaint.MatchString(response.text("errors.0"))
+	return response.Value("field") == name || complaint.MatchString(response.Value("errors.0"))
 }
 
 // Each route gets a body with only its required fields, and then must not ask for another one. It also gets that body
@@ -145,36 +146,38 @@ func TestRequiredFieldsMatchTheServer(t *testing.T) {
 	otherServer := httptest.NewServer(http.NotFoundHandler())
 	defer otherServer.Close()
 
-	p := newProvider(t)
-	p.must("transit/keys/k", fields{"type": "ed25519"})
-	p.must("auth/approle/role/r", nil)
+	root := resttest.Start(t)
+	root.CreateSampleIssuer()
+	root.Post("transit/keys/k", fields{"type": "ed25519"}).WantOK()
+	root.Post("auth/approle/role/r", "{}").WantOK()
+
 	for _, method := range []string{"jwt", "oidc", "kubernetes", "cert"} {
-		p.must("sys/auth/"+method, fields{"type": method})
+		root.Post("sys/auth/"+method, fields{"type": method}).WantOK()
 	}
 
-	for _, r := range routeTable("/v1/") {
+	for _, r := range resttest.Routes("/v1/") {
 		schema := bodySchemaOf(r)
 		if len(schema.properties) == 0 || r.Path == "sys/step-down" { // the node must remain the leader
 			continue
 		}
-		path := strings.TrimPrefix(concrete(r.Path), "/v1/")
-		body := minimalBody(p, schema, otherServer.URL)
+		path := strings.TrimPrefix(resttest.SamplePath(r.Path), "/v1/")
+		body := minimalBody(root, schema, otherServer.URL)
 
 		for name := range schema.required {
 			partial := maps.Clone(body)
 			delete(partial, name)
-			if response := p.root("POST", path, partial); response.Code/100 != 4 {
+			if response := root.Post(path, partial); response.Code/100 != 4 {
 				t.Errorf("%s: the document requires %s, but the status without it is %d", r.Path, name, response.Code)
 			}
 		}
 
-		response := p.root("POST", path, body)
+		response := root.Post(path, body)
 		hasChoice := schema.properties["batch_input"] != nil || slices.Contains(needsOneOf, r.Path)
 		if response.Code < 400 || hasChoice {
 			continue
 		}
 
-		t.Logf("%s is only partly checked: %s", r.Path, response.text("errors.0"))
+		t.Logf("%s is only partly checked: %s", r.Path, response.Value("errors.0"))
 		for name := range schema.properties {
 			description, _ := schema.schemaOf(name)["description"].(string)
 			conditional := strings.Contains(description, "Required when")

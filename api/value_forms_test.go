@@ -1,6 +1,7 @@
-package api
+package api_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -8,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/api"
+	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
@@ -90,7 +92,7 @@ func (c collection) forms() (alike [][]string, rejected []string) {
 func TestEveryListAndMapAcceptsVaultsForms(t *testing.T) {
 	t.Parallel()
 	all := map[string]collection{}
-	for _, area := range Description() {
+	for _, area := range api.Description() {
 		for _, route := range area.Routes {
 			if h := route.Handler; h.Body != nil && h.Body.Kind() == reflect.Struct && h.BodyMedia == "" {
 				for _, c := range collectionsOf(collection{body: h.Body, own: !route.Vault}, h.Body) {
@@ -102,6 +104,7 @@ func TestEveryListAndMapAcceptsVaultsForms(t *testing.T) {
 	if len(all) < 90 {
 		t.Errorf("the walk found only %d fields", len(all))
 	}
+
 	for name, c := range all {
 		absent, err := c.decode(`null`)
 		if err != nil {
@@ -111,30 +114,38 @@ func TestEveryListAndMapAcceptsVaultsForms(t *testing.T) {
 		for _, group := range alike {
 			want, _ := c.decode(group[0])
 			for _, value := range group {
-				if got, err := c.decode(value); err != nil || !reflect.DeepEqual(got, want) || reflect.DeepEqual(got, absent) {
-					t.Errorf("%s: %s must have the effect of %s: %v", name, value, group[0], err)
+				got, err := c.decode(value)
+				if err != nil {
+					t.Errorf("%s: decode %s: %v", name, value, err)
+				}
+				resttest.WantEqual(t, name+": the result of "+value, got, want)
+				if reflect.DeepEqual(got, absent) {
+					t.Errorf("%s: %s has no effect, want that of %s", name, value, group[0])
 				}
 			}
 		}
 		for _, value := range rejected {
-			if _, err := c.decode(value); errs.Code(err) != string(wire.BadRequest) || errs.Field(err) != strings.Join(c.path, ".") {
-				t.Errorf("%s: %s must be rejected: %v", name, value, err)
-			}
+			_, err := c.decode(value)
+			resttest.WantEqual(t, name+": the error code for "+value, errs.Code(err), string(wire.BadRequest))
+			resttest.WantEqual(t, name+": the error's field for "+value, errs.Field(err), strings.Join(c.path, "."))
 		}
 	}
 }
 
 func TestSettingsReadBackAndCanBeEmptied(t *testing.T) {
 	t.Parallel()
-	s := newServer(t)
+	root := resttest.Start(t)
+
 	for _, method := range []string{"jwt", "kubernetes", "cert"} {
-		ask(t, s, "POST", "sys/auth/"+method, `{"type":"`+method+`"}`, 204)
+		root.Post("sys/auth/"+method, `{"type":"`+method+`"}`).WantStatus(204)
 	}
+
 	type fields = map[string]jsontext.Value
 	pairs, list := jsontext.Value(`{"a":"b"}`), jsontext.Value(`["a"]`)
 	role := fields{"alias_metadata": pairs, "token_ttl": []byte(`60`), "token_no_default_policy": []byte(`true`)}
 	jwt := `"role_type":"jwt","user_claim":"sub","bound_audiences":"a","bound_subject":"a",`
 	cert := fmt.Sprintf(`"certificate":%q,`, testca.Root(t, "ca").PEM())
+
 	for _, c := range []struct {
 		path, required string
 		fields         fields
@@ -142,12 +153,21 @@ func TestSettingsReadBackAndCanBeEmptied(t *testing.T) {
 		{"auth/approle/role/r", "", role},
 		{"auth/token/roles/r", "", role},
 		{"auth/jwt/role/r", jwt, role},
-		{"auth/jwt/role/r", jwt, fields{"claim_mappings": pairs, "bound_claims": pairs, "clock_skew_leeway": []byte(`5`)}},
-		{"auth/kubernetes/role/r", `"bound_service_account_names":"a","bound_service_account_namespaces":"a","audience":"a",`, role},
+		{
+			"auth/jwt/role/r",
+			jwt,
+			fields{"claim_mappings": pairs, "bound_claims": pairs, "clock_skew_leeway": []byte(`5`)},
+		},
+		{
+			"auth/kubernetes/role/r",
+			`"bound_service_account_names":"a","bound_service_account_namespaces":"a","audience":"a",`, role,
+		},
 		{"auth/cert/certs/r", cert, role},
 		{"auth/cert/certs/r", cert, fields{
 			"ocsp_servers_override": list, "ocsp_ca_certificates": []byte(`"a"`), "ocsp_max_retries": []byte(`0`),
-			"ocsp_this_update_max_age": []byte(`60`), "ocsp_fail_open": []byte(`true`), "ocsp_query_all_servers": []byte(`true`),
+			"ocsp_this_update_max_age": []byte(`60`),
+			"ocsp_fail_open":           []byte(`true`),
+			"ocsp_query_all_servers":   []byte(`true`),
 		}},
 		{"sys/auth/jwt/tune", "", fields{
 			"options": pairs, "allowed_managed_keys": list, "delegated_auth_accessors": list,
@@ -157,20 +177,20 @@ func TestSettingsReadBackAndCanBeEmptied(t *testing.T) {
 		for name, value := range c.fields {
 			// write returns the field's value after a write, and the warnings in the header.
 			write := func(value string) (string, string) {
-				w := do(s, "POST", "/v1/"+c.path, rootToken, fmt.Sprintf(`{%s%q:%s}`, c.required, name, value))
-				if w.Code >= 300 {
-					t.Fatalf("%s: %s=%s: %s", c.path, name, value, w.Body)
-				}
-				read, _ := json.Marshal(ask(t, s, "GET", c.path, "", 200)[name])
-				return string(read), fmt.Sprint(w.Header().Values(wire.HeaderWarning), w.Body)
+				resp := root.Post(c.path, fmt.Sprintf(`{%s%q:%s}`, c.required, name, value))
+				resp.WantOK()
+				read, _ := json.Marshal(root.Get(c.path).WantStatus(200).Data()[name])
+				return string(read), fmt.Sprint(resp.Header().Values(wire.HeaderWarning), resp.Body)
 			}
 			initial, _ := write(`null`)
 			if got, _ := write(string(value)); got != string(value) {
 				t.Errorf("%s: %s=%s reads back as %s", c.path, name, value, got)
 			}
 			warns := strings.HasPrefix(c.path, "auth/") && (value[0] == '{' || value[0] == '[')
-			if got, warnings := write(`null`); got != string(value) || warns && !strings.Contains(warnings, name) {
-				t.Errorf("%s: %s=null gives %s, with the warnings %s", c.path, name, got, warnings)
+			got, warnings := write(`null`)
+			resttest.WantEqual(t, c.path+": "+name+" after null", got, string(value))
+			if warns && !strings.Contains(warnings, name) {
+				t.Errorf("%s: the warnings for null are %s, want one about %s", c.path, warnings, name)
 			}
 			if got, _ := write(`""`); got != initial {
 				t.Errorf(`%s: %s="" gives %s, want %s`, c.path, name, got, initial)
@@ -181,7 +201,8 @@ func TestSettingsReadBackAndCanBeEmptied(t *testing.T) {
 
 func TestEmptyPolicyNamesGrantNothing(t *testing.T) {
 	t.Parallel()
-	s := newServer(t)
+	root := resttest.Start(t)
+
 	for _, c := range []struct {
 		path, name, value, want string
 		rejected                bool
@@ -193,22 +214,19 @@ func TestEmptyPolicyNamesGrantNothing(t *testing.T) {
 		{"auth/token/roles/r", "allowed_policies_glob", `["a*",""]`, "[a*]", false},
 		{"auth/token/roles/r", "allowed_policies_glob", `[" "]`, "[a*]", true},
 	} {
-		w := do(s, "POST", "/v1/"+c.path, rootToken, fmt.Sprintf(`{%q:%s}`, c.name, c.value))
-		if got := fmt.Sprint(ask(t, s, "GET", c.path, "", 200)[c.name]); got != c.want || (w.Code == 400) != c.rejected {
-			t.Errorf("%s=%s: status %d, and the role has %s", c.name, c.value, w.Code, got)
-		}
+		resp := root.Post(c.path, fmt.Sprintf(`{%q:%s}`, c.name, c.value))
+		resp.WantEqual("the rejection of the request", resp.Code == 400, c.rejected)
+		root.Get(c.path).WantStatus(200).WantValue("data."+c.name, c.want)
 	}
-	w := do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":[""]}`)
-	if !strings.Contains(w.Body.String(), `"token_policies":["default"]`) {
-		t.Errorf("creating a token: status %d, or other policies than default", w.Code)
-	}
+
+	resp := root.Post("auth/token/create", `{"policies":[""]}`)
+	resp.WantBodyContains(`"token_policies":["default"]`)
 }
 
 // Released servers accept this Vault setting with a warning, so its status must stay 200.
 func TestAbsoluteExemptPathsAreIgnoredWithAWarning(t *testing.T) {
 	t.Parallel()
-	w := do(newServer(t), "POST", "/v1/sys/quotas/config", rootToken, `{"absolute_rate_limit_exempt_paths":"a"}`)
-	if w.Code != 200 || !strings.Contains(w.Body.String(), "[absolute_rate_limit_exempt_paths]") {
-		t.Errorf("%d %s", w.Code, w.Body)
-	}
+	resp := resttest.Start(t).Post("sys/quotas/config", `{"absolute_rate_limit_exempt_paths":"a"}`)
+	resp.WantStatus(200)
+	resp.WantBodyContains("[absolute_rate_limit_exempt_paths]")
 }

@@ -1,0 +1,399 @@
+package api_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+type fields = resttest.Fields
+
+// Every route must declare valid methods, limits, authentication, an action and documentation.
+func TestRouteTable(t *testing.T) {
+	t.Parallel()
+	seen := map[string]bool{}
+	for _, r := range resttest.Routes("/") {
+		at := r.Methods + " " + r.Path
+		for m := range strings.FieldsSeq(r.Methods) {
+			if !slices.Contains([]string{"GET", "HEAD", "POST", "PUT", "DELETE", "LIST", "OPTIONS"}, m) {
+				t.Errorf("%s: %s is not a supported method", at, m)
+			}
+			if seen[m+r.Path] {
+				t.Errorf("%s: %s is declared twice", at, m)
+			}
+			seen[m+r.Path] = true
+		}
+		tooLong := r.Timeout > time.Minute && r.Timeout != rest.Streaming
+		if r.Timeout <= 0 || tooLong {
+			t.Errorf("%s: the timeout is %v, want at most a minute, or rest.Streaming", at, r.Timeout)
+		}
+		bodyLimit := int64(rest.DataBody)
+		switch r.Auth {
+		case rest.ByToken, rest.ByClient, rest.ByGateway:
+		case rest.Public, rest.ByShares, rest.ByIssuerClient, rest.ByAccessToken:
+			bodyLimit = rest.ControlBody
+		case rest.Always:
+			resttest.WantEqual(t, "the path of a route with rest.Always", r.Path, "sys/seal")
+		default:
+			t.Errorf("%s: the kind of authentication %v is unknown", at, r.Auth)
+		}
+		if r.Body == 0 || r.Body > bodyLimit {
+			t.Errorf("%s: the body limit is %d, want a limit of at most %d", at, r.Body, bodyLimit)
+		}
+		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.Operation) {
+			t.Errorf("%s: the operation is %q, want a name such as transit/sign", at, r.Operation)
+		}
+		if !strings.HasSuffix(r.Summary, ".") {
+			t.Errorf("%s: the summary is %q, want a sentence", at, r.Summary)
+		}
+		if len(r.Handler.Responses) == 0 {
+			t.Errorf("%s: the handler declares no response", at)
+		}
+		for _, response := range r.Handler.Responses {
+			if response.Type != nil && response.Type.Kind() == reflect.Interface {
+				t.Errorf("%s: the handler returns an interface, so describe its responses with Returning", at)
+			}
+		}
+	}
+}
+
+// Every public route must be listed in this test, so that no route becomes public by accident.
+func TestOnlyNamedRoutesArePublic(t *testing.T) {
+	t.Parallel()
+	allowed := []string{"sys/health", "sys/init", "sys/seal-status", "sys/unseal", "sys/verify-share", "sys/leader",
+		"sys/metrics", "auth/approle/login",
+		"sys/console/logins", // only what an operator has chosen to show
+		"auth/cert/login", "auth/kubernetes/login",
+		"sys/wrapping/unwrap", "sys/wrapping/lookup", // these two routes check a wrapping token instead
+		"auth/jwt/login", "auth/jwt/oidc/auth_url", "auth/jwt/oidc/callback", "auth/oidc/login",
+		"auth/oidc/oidc/auth_url", "auth/oidc/oidc/callback",
+		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead
+	for _, r := range resttest.APIRoutes() {
+		if r.Auth == rest.Public && r.Operation != "jwt/preflight" && !slices.Contains(allowed, r.Path) {
+			t.Errorf("%s %s needs no token", r.Methods, r.Path)
+		}
+		// Without a token, the handler of such a route gets a call with root rights.
+		if r.Auth == rest.ByShares && !strings.HasPrefix(r.Operation, "sys/generate-root/") &&
+			!strings.HasPrefix(r.Operation, "sys/rekey/") {
+			t.Errorf("%s %s needs no token at the node", r.Methods, r.Path)
+		}
+	}
+}
+
+// needsTokenFrom returns the most trusted address from which a route still requires a token.
+func needsTokenFrom(r *rest.Route) string {
+	if r.Auth == rest.ByShares {
+		return resttest.RemoteAddr
+	}
+	return resttest.LoopbackAddr
+}
+
+// Every route that requires a token rejects requests with a missing or invalid token.
+func TestEveryRouteNeedsItsToken(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t)
+
+	for _, r := range resttest.APIRoutes() {
+		for m := range strings.FieldsSeq(r.Methods) {
+			for _, tok := range []string{"", "sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"} {
+				resp := root.As(tok).From(needsTokenFrom(r)).WithHeaders("Content-Type", resttest.FormContent).
+					Do(m, resttest.SamplePath(r.Path), "x")
+				denied := resp.Code == http.StatusForbidden &&
+					(m == "HEAD" || strings.Contains(resp.Body.String(), "permission denied"))
+				if r.Auth == rest.ByClient || r.Auth == rest.ByIssuerClient {
+					// The route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2).
+					denied = resp.Code == http.StatusUnauthorized &&
+						strings.Contains(resp.Body.String(), `"error":"invalid_client"`) &&
+						resp.Header().Get("WWW-Authenticate") != ""
+				}
+				if r.Auth == rest.ByAccessToken { // no issuer has UserInfo here
+					denied = resp.Code == http.StatusNotFound
+				}
+				resp.WantEqual("the denial of the request", denied, r.Auth != rest.Public || r.Path == "sys/metrics")
+			}
+		}
+	}
+}
+
+// TestNoRouteAnswersWithoutPolicy calls every route with a token that has no capabilities.
+func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t)
+
+	powerless := root.CreateToken(`{"policies":["none"],"no_default_policy":true}`)
+	root.Post("transit/keys/k", `{"type":"ed25519"}`)
+
+	for _, r := range resttest.APIRoutes() {
+		if r.Auth == rest.Public || r.Auth == rest.ByAccessToken || r.Operation == "jwt/token" {
+			// These take no token of Signet's: see TestClientAuthentication.
+			continue
+		}
+		if r.Path == "sys/internal/specs/openapi" { // see TestOpenAPIDocumentIsServed
+			continue
+		}
+		if strings.HasPrefix(r.Path, "sys/console/session") { // a session adds no right: see TestSessionsThatAreRefused
+			continue
+		}
+		for m := range strings.FieldsSeq(r.Methods) {
+			body := `{"policies":["default"],"accessor":"x","input":"AAAA"}`
+			if !r.Vault {
+				body = "{}" // Signet-specific routes reject unknown fields
+			}
+			resp := root.As(powerless).From(needsTokenFrom(r)).Do(m, resttest.SamplePath(r.Path), body)
+			resp.WantEqual("the status", resp.Code, http.StatusForbidden)
+			if m != "HEAD" {
+				resp.WantBodyContains(`"permission_denied"`)
+			}
+		}
+	}
+}
+
+func TestEveryRouteNamesAnOperation(t *testing.T) {
+	t.Parallel()
+	for _, r := range resttest.Routes("/") {
+		op, ok := operation.Named(r.Operation)
+		switch writes := r.Timeout != rest.Quick && !strings.Contains(r.Methods, "GET"); {
+		case !ok:
+			t.Errorf("%s %s: add a row for %s to audit/operation/table.go", r.Methods, r.Path, r.Operation)
+		case r.Methods == "DELETE" && op.Kind == operation.Read, op.Creates && !writes &&
+			r.Operation != "transit/encrypt":
+			t.Errorf("%s %s does not fit its operation %+v", r.Methods, r.Path, op)
+		}
+	}
+}
+
+// The services decide which capability a request needs, and policy warnings trust the table. This test
+// sends each route a token that has only create, and one that has only the capability of the method.
+func TestServicesAgreeWithTheTableOfOperations(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t)
+
+	for _, method := range []string{"jwt", "oidc", "kubernetes", "cert"} {
+		root.Post("sys/auth/"+method, `{"type":"`+method+`"}`).WantOK()
+	}
+
+	root.Post("transit/config/keys", `{"disable_upsert":false}`).WantOK()
+	root.Post("jwt/issuers/acme", `{"issuer":"https://acme.example"}`).WantOK()
+	tokenWith := func(capability string) string {
+		root.Post("sys/policy/"+capability,
+			fmt.Sprintf(`{"policy":%q}`, `path "*" { capabilities = ["sudo", "`+capability+`"] }`)).
+			WantOK()
+		return root.CreateToken(fields{"policies": []string{capability}, "no_default_policy": true})
+	}
+
+	creator, updater := tokenWith("create"), tokenWith("update")
+	tokens := map[string]string{
+		"GET":    tokenWith("read"),
+		"LIST":   tokenWith("list"),
+		"DELETE": tokenWith("delete"),
+		"POST":   updater,
+	}
+
+	type request struct {
+		*rest.Route
+		method string
+		create bool
+	}
+
+	sent := map[string]request{} // by request ID
+
+	for i, r := range resttest.Routes("/v1/") {
+		method := strings.Fields(r.Methods)[0]
+		// These need no policy, would end the test, or generate an RSA key.
+		if r.Auth != rest.ByToken || strings.HasPrefix(r.Path, "sys/console/") ||
+			slices.Contains([]string{"auth/token/revoke-self", "sys/step-down", "{mount}/wrapping_key"}, r.Path) {
+			continue
+		}
+		send := func(token string, create bool) {
+			path := resttest.SamplePath(r.Path)
+			if strings.HasSuffix(r.Path, "}") {
+				path += fmt.Sprintf("%d%t", i, create) // names an object that does not exist
+			}
+			body := ""
+			if r.Operation == "transit/encrypt" {
+				body = `{"plaintext":"AAAA"}`
+			}
+			var response struct {
+				RequestID string `json:"request_id"`
+			}
+			if resp := root.As(token).Do(method, path, body); json.Unmarshal(resp.Body.Bytes(), &response) == nil {
+				sent[response.RequestID] = request{r, method, create}
+			} else if op, _ := operation.Named(r.Operation); create && !op.Creates &&
+				resp.Code < http.StatusBadRequest {
+				t.Errorf("create allows %s %s, but its operation lacks Creates", method, r.Path)
+			}
+		}
+		if method == "POST" {
+			send(creator, true)
+		}
+		send(tokens[method], false)
+	}
+
+	decided := 0
+	_, err := audit.Verify(root.AuditDir, nil, func(_ []byte, rec audit.Parsed) error {
+		r, ok := sent[rec.RequestID]
+		if !ok || rec.Operation == "" {
+			// A record without an operation is that of a request that never reached the gate.
+			return nil
+		}
+		decided++
+		op, _ := operation.Named(r.Operation)
+		if _, known := operation.Named(rec.Operation); !known {
+			t.Errorf("%s %s records %s, which is not in the table", r.method, r.Path, rec.Operation)
+		}
+		switch denied := rec.Code == string(wire.PermissionDenied); {
+		case r.create && denied == op.Creates:
+			t.Errorf("%s %s with create: denied is %t, and so is Creates of %s", r.method, r.Path, denied, op.Name)
+		case !r.create && denied && !op.Creates:
+			t.Errorf("%s %s needs another capability than that of its method", r.method, r.Path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatalf("verify the audit log: %v", err)
+	}
+	if decided < 250 {
+		t.Errorf("the gate decided on %d requests, want at least 250", decided)
+	}
+}
+
+// Every refusal of an authenticated request has exactly one audit record with its error code.
+func TestRefusalsAreAudited(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t)
+
+	type refusal struct {
+		RequestID string `json:"request_id"`
+		Code      string `json:"code"`
+	}
+
+	requests := map[refusal]string{} // refusal → description of its request
+	refused := func(method, path, body string) bool {
+		var r refusal
+		resp := root.Do(method, path, body)
+		if json.Unmarshal(resp.Body.Bytes(), &r) != nil || r.Code == "" {
+			return false
+		}
+		if method == rest.MethodList && r.Code == "not_found" && !strings.Contains(path, "/secret-id") {
+			// There the role is missing.
+			r.Code = "" // an empty list is recorded as a success
+		}
+		requests[r] = method + " " + path + " " + body
+		return true
+	}
+
+	for _, c := range []struct{ method, path, body string }{
+		{"POST", "sys/storage/raft/restored/enable", `{"name":"k","versions":1}`},
+		{"POST", "sys/storage/raft/restored/enable", `{"name":"k","issuer":"acme"}`},
+		{"POST", "sys/policy/p", `{"rules":"# a","policy":"# b"}`},
+		{"LIST", "sys/policies/acl?limit=many", ""},
+	} {
+		if !refused(c.method, "/v1/"+c.path, c.body) {
+			t.Errorf("%v was not refused", c)
+		}
+	}
+
+	// Skip the routes that would end the test early, and the slow generation of an RSA key. The token
+	// endpoint and UserInfo take no Signet token, and such a refusal does not wait for its record.
+	skip := []string{"sys/seal", "auth/token/revoke-self", "{mount}/wrapping_key"}
+
+	for _, r := range resttest.APIRoutes() {
+		if r.Auth == rest.Public || r.Operation == "jwt/token" || r.Operation == "jwt/userinfo" ||
+			slices.Contains(skip, r.Path) {
+			continue
+		}
+		for _, body := range []string{"{", "{}"} {
+			refused(strings.Fields(r.Methods)[0], resttest.SamplePath(r.Path), body)
+		}
+	}
+
+	root.Get("auth/token/lookup-self").WantStatus(200)
+
+	records := map[refusal]int{}
+	_, err := audit.Verify(root.AuditDir, nil, func(_ []byte, rec audit.Parsed) error {
+		records[refusal{rec.RequestID, rec.Code}]++
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for r, request := range requests {
+		if records[r] != 1 {
+			t.Errorf("%s: %d audit records with code %s, want 1", request, records[r], r.Code)
+		}
+	}
+}
+
+func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
+	t.Parallel()
+	want := []string{
+		"/issuers/{issuer}/jwks.json", "/issuers/{issuer}/.well-known/openid-configuration",
+		"/.well-known/oauth-authorization-server/issuers/{issuer}",
+	}
+	routes := resttest.DocumentRoutes()
+	if len(routes) != len(want) {
+		t.Fatalf("%d documents: new public routes must be listed in this test", len(routes))
+	}
+
+	for i, r := range routes {
+		resttest.WantEqual(t, "the path", r.Path, want[i])
+		resttest.WantEqual(t, r.Path+": Methods", r.Methods, "GET HEAD OPTIONS")
+		resttest.WantEqual(t, r.Path+": Body", r.Body, rest.NoBody)
+		resttest.WantEqual(t, r.Path+": Auth", r.Auth, rest.Public)
+		resttest.WantEqual(t, r.Path+": Timeout", r.Timeout, rest.Quick)
+		if !strings.HasSuffix(r.Summary, ".") {
+			t.Errorf("%s: the summary is %q, want a sentence", r.Path, r.Summary)
+		}
+	}
+}
+
+// With X-Vault-Wrap-TTL, a route returns a wrapping token, an error, or nothing.
+func TestNoRouteIgnoresTheWrapHeader(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t)
+
+	root.Post("transit/keys/k", `{"type":"ed25519"}`)
+	wrapped := 0
+	for _, r := range append(resttest.APIRoutes(), resttest.DocumentRoutes()...) {
+		method, _, _ := strings.Cut(r.Methods, " ")
+		disruptive := method == "DELETE" || strings.HasSuffix(r.Path, "revoke-self") || r.Path == "sys/step-down"
+		if r.Wrappable() && (r.Timeout == rest.Making || disruptive) {
+			continue // these are slow, or remove what later requests need
+		}
+		resp := root.WithWrapTTL("60").Do(method, resttest.SamplePath(r.Path), "{}")
+		if !r.Wrappable() {
+			resp.WantStatus(400)
+		}
+		if resp.Code == 204 || method == "HEAD" {
+			continue
+		}
+
+		if !r.Wrappable() {
+			resp.WantValue("code", string(wire.WrappingUnsupported))
+		}
+		resp.WantEqual("the validity of the JSON", json.Valid(resp.Body.Bytes()), true)
+		resp.WantValue("data", "")
+		resp.WantValue("auth", "")
+		if resp.Value("wrap_info") != "" {
+			wrapped++
+		} else if resp.Value("code") == "" && resp.Value("warnings") == "" {
+			resp.Errorf("want a wrapping token, an error, or a warning")
+		}
+	}
+	if wrapped < 30 {
+		t.Errorf("%d responses were wrapped: the walk is too short", wrapped)
+	}
+}
