@@ -319,6 +319,7 @@ func TestAttackUnwrapWithoutRight(t *testing.T) {
 
 	token := p.sign("access", nil)
 	both := func(p *provider, gateway string, before func()) {
+		p.T.Helper()
 		for _, ask := range []func() *resttest.Response{
 			func() *resttest.Response { return p.authorize(gateway, "?jwt=1", "Authorization", "Bearer "+token) },
 			func() *resttest.Response { return p.introspect(gateway, token, "Accept", mediaJWT) },
