@@ -12,7 +12,7 @@ import (
 func AppRoleRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "auth/approle/login", Operation: "auth/approle/login",
-			Auth: rest.Public, Vault: true,
+			Auth: rest.Public, Vault: true, Wrapping: rest.CanWrap,
 			Summary: "Log in with a role ID and a secret ID.", Handler: rest.Login(k.AppRole.Login)},
 		{Methods: "LIST", Path: "auth/approle/role", Operation: "auth/approle/role/list", Vault: true,
 			Summary: "List the roles.", Handler: rest.List(k.AppRole.ListRoles)},
@@ -39,7 +39,7 @@ func AppRoleRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Register a secret ID chosen by the caller.",
 			Handler: rest.Handle(createCustomSecretID).Requiring("secret_id")},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id/lookup", Operation: "auth/approle/secret-id/lookup",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Describe a secret ID.",
 			Handler: rest.Handle(lookupSecretID).Requiring("secret_id").
 				Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
@@ -48,7 +48,7 @@ func AppRoleRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Destroy a secret ID.",
 			Handler: rest.HandleQuery(destroySecretID).Requiring("secret_id")},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id-accessor/lookup", Operation: "auth/approle/secret-id/lookup",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Describe a secret ID by its accessor.",
 			Handler: rest.Handle(lookupSecretIDAccessor).Requiring("secret_id_accessor").
 				Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},

@@ -12,6 +12,7 @@ import (
 func ConsoleRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "sys/console/session", Operation: "sys/console/session/open", Body: rest.NoBody,
+			Wrapping: rest.NeverWrap,
 			Summary: "Exchange the caller's token for a console session. Needs no policy, but a rule can deny it. With " +
 				"?own_token=true, the token of an external login ends with the session.",
 			Handler: rest.HandleQuery(openSession)},

@@ -14,7 +14,7 @@ func QuotaRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "sys/quotas/config", Operation: "sys/quotas/read", Vault: true,
 			Summary: "Read the settings shared by all rate limits. Needs sudo.", Handler: rest.Read(k.Quota.ReadConfig)},
 		{Methods: "POST PUT", Path: "sys/quotas/config", Operation: "sys/quotas/write",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Accept the current settings and reject any change. Needs sudo.",
 			Handler: rest.Update(k.Quota.WriteConfig)},
 		{Methods: "LIST", Path: "sys/quotas/rate-limit", Operation: "sys/quotas/list", Vault: true,

@@ -16,19 +16,21 @@ import (
 func WrappingRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "sys/wrapping/wrap", Operation: "sys/wrapping/wrap", Vault: true,
-			Summary: "Wrap the JSON object in the body. Needs the header X-Vault-Wrap-TTL.", Handler: rest.Handle(wrapData)},
+			SecretBody: true,
+			Summary:    "Wrap the JSON object in the body. Needs the header X-Vault-Wrap-TTL.", Handler: rest.Handle(wrapData)},
 		{Methods: "POST PUT", Path: "sys/wrapping/unwrap", Operation: "sys/wrapping/unwrap",
-			Auth: rest.Public, Vault: true,
+			Auth: rest.Public, Vault: true, Wrapping: rest.ReplacesWrapped, HandlerChecksPolicy: true,
 			Summary: "Exchange a wrapping token for its response, once. Send it as the client token, or in the body " +
 				"along with any valid client token.",
 			Handler: rest.Handle(unwrapResponse).Returning(
 				rest.RawResponse("application/json").When("200", "The body is the response that was wrapped."),
 				rest.RawResponse("application/json").When("400", "The wrapped response is a batch with failed items."))},
 		{Methods: "GET POST PUT", Path: "sys/wrapping/lookup", Operation: "sys/wrapping/lookup",
-			Auth: rest.Public, Vault: true, Timeout: rest.Quick,
+			Auth: rest.Public, Vault: true, Effect: rest.NoWrite,
 			Summary: "Describe a wrapping token without using it.", Handler: rest.Handle(lookupWrapping)},
 		{Methods: "POST PUT", Path: "sys/wrapping/rewrap", Operation: "sys/wrapping/rewrap", Vault: true,
-			Summary: "Replace a wrapping token with a new one for the same response.", Handler: rest.Handle(rewrapResponse)},
+			Wrapping: rest.ReplacesWrapped,
+			Summary:  "Replace a wrapping token with a new one for the same response.", Handler: rest.Handle(rewrapResponse)},
 		{Methods: "GET", Path: "sys/wrapping/owners", Operation: "sys/wrapping/owners",
 			Summary: "List the owners of wrapped responses, with their bytes. Needs sudo.",
 			Handler: rest.Read(k.Wrapping.Owners)},

@@ -18,7 +18,7 @@ func GrantRoutes() []*rest.Route {
 			Handler: rest.HandlePrepared(findEmptyFields, consent)},
 		{Methods: "POST PUT", Path: "jwt/grant/{issuer}", Operation: "jwt/grant/replace",
 			Summary: "Replace the scope and the rights of a user's grant.", Handler: rest.Handle(replaceGrant)},
-		{Methods: "POST PUT", Path: "jwt/grants/{issuer}", Operation: "jwt/grants", Timeout: rest.Quick,
+		{Methods: "POST PUT", Path: "jwt/grants/{issuer}", Operation: "jwt/grants", Effect: rest.NoWrite,
 			Summary: "List a user's grants.", Handler: rest.Handle(listGrants)},
 	}
 }

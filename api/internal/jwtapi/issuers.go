@@ -25,7 +25,7 @@ func IssuerRoutes(k *kms.Service) []*rest.Route {
 				rest.ResponseOf[wire.DetailedList[wire.IssuerData]](), rest.ResponseOf[wire.DeletedIssuers]())},
 		{Methods: "GET", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/read",
 			Summary: "Describe an issuer and the versions of its key.", Handler: rest.ReadNamed(k.JWT.ReadIssuer)},
-		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/write", Timeout: rest.Making,
+		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/write", Timeout: rest.LongTimeout,
 			Summary: "Create an issuer and its key, or change its settings.",
 			Handler: rest.WriteBack[wire.IssuerData](writeIssuer)},
 		{Methods: "DELETE", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/delete", Body: rest.ControlBody,
@@ -52,7 +52,7 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Suspend or re-enable a version of an issuer's key, or destroy one that is no longer in use. " +
 				"Destroying needs sudo.",
 			Handler: rest.WriteNamed(k.JWT.SetIssuerState)},
-		{Methods: "POST PUT", Path: "jwt/rotate/{issuer}", Operation: "jwt/rotate", Timeout: rest.Making,
+		{Methods: "POST PUT", Path: "jwt/rotate/{issuer}", Operation: "jwt/rotate", Timeout: rest.LongTimeout,
 			Summary: "Publish the next version of an issuer's key. It starts signing after its lead time, and may have " +
 				"another algorithm.",
 			Handler: rest.WriteNamed(k.JWT.RotateIssuer)},
@@ -69,7 +69,7 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}/versions/{version}", Operation: "jwt/versions/write",
 			Summary: "Set the kid, iss or certificate that an outbound issuer's partner has on record for a version.",
 			Handler: rest.Handle(writeIssuerVersion)},
-		{Methods: "POST PUT", Path: "jwt/compromise/{issuer}", Operation: "jwt/compromise", Timeout: rest.Making,
+		{Methods: "POST PUT", Path: "jwt/compromise/{issuer}", Operation: "jwt/compromise", Timeout: rest.LongTimeout,
 			Summary: "Mark a key version as compromised, immediately and permanently, or preview the effect. Needs sudo.",
 			Handler: rest.WriteNamed(k.JWT.CompromiseVersion)},
 	}

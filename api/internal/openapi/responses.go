@@ -157,7 +157,7 @@ func (b *builder) withEffect(op *operation, data *schema) *schema {
 
 // isWrite reports whether the operation may change the replicated state.
 func isWrite(op *operation) bool {
-	return (op.method == http.MethodPost || op.method == http.MethodDelete) && op.route.Timeout != rest.Quick
+	return (op.method == http.MethodPost || op.method == http.MethodDelete) && op.route.Timeout != rest.QuickTimeout
 }
 
 // inEnvelope describes Vault's envelope, in which the named field has the schema s.

@@ -15,7 +15,7 @@ func (s *Server) authenticate(rq *Request) error {
 	if rq.Route.Auth == Public {
 		return nil
 	}
-	if err := rq.Begin(rq.Route.Auth == Always); err != nil {
+	if err := rq.Begin(rq.Route.Auth == ByTokenWithoutAudit); err != nil {
 		return err
 	}
 	switch rq.Route.Auth {

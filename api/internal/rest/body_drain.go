@@ -11,7 +11,7 @@ import (
 func (rq *Request) beforeBody() error {
 	switch {
 	case rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody:
-		if rq.Route.Timeout > Quick {
+		if rq.Route.Timeout > QuickTimeout {
 			rq.ClearReadDeadline()
 		}
 	case rq.Route.Body == NoBody: // the route ignores the body, but net/http still reads it, so keep the read deadline

@@ -82,7 +82,7 @@ func (rq *Request) readBody(from *budget) (*body, error) {
 			err = rq.Route.tooLarge()
 		case err == io.EOF:
 			rq.bodyRead = true
-			if rq.Route.Timeout > Quick || len(b.buf) > tiny {
+			if rq.Route.Timeout > QuickTimeout || len(b.buf) > tiny {
 				rq.ClearReadDeadline()
 			}
 			return b, nil
@@ -197,7 +197,7 @@ func (rq *Request) body(from *budget) (*body, error) {
 		return nil, err
 	}
 	b.counted = false // bodies are pooled
-	if rq.Route.Timeout != Quick || rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest {
+	if rq.Route.Timeout != QuickTimeout || rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest {
 		rq.held = b
 	}
 	if rq.Call != nil { // authenticate again: the caller's token may have become invalid while the body was arriving

@@ -21,6 +21,8 @@ type Handler struct {
 	// serve writes the response itself on success. On failure it returns the error, and the server
 	// records the rejection and writes the response.
 	serve func(rq *Request) error
+	// usesReply is true if serve sends its result with [Request.Reply].
+	usesReply bool
 
 	Body      reflect.Type // struct that describes the request body; nil if there is none or it is a stream
 	BodyMedia string       // media type of the request body; empty for JSON
@@ -126,6 +128,7 @@ func HandlePrepared[Req, Found, Resp any](
 		rq.Reply(out)
 		return nil
 	}, ResponseOf[Resp]())
+	h.usesReply = true
 	if body := reflect.TypeFor[Req](); body != reflect.TypeFor[Nothing]() {
 		h.Body = body
 	}

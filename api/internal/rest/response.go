@@ -25,7 +25,7 @@ const (
 // mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
 // safe for read-only operations, which the client can repeat. A committed write always gets its
 // response.
-func (rq *Request) mayWithhold() bool { return rq.Call != nil && rq.Route.Timeout == Quick }
+func (rq *Request) mayWithhold() bool { return rq.Call != nil && rq.Route.Timeout == QuickTimeout }
 
 // Reply writes a successful response.
 func (rq *Request) Reply(out any) {

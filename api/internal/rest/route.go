@@ -2,6 +2,7 @@ package rest
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -11,10 +12,10 @@ import (
 type Auth string
 
 const (
-	Public   Auth = "public" // no authentication
-	ByToken  Auth = "token"  // a valid token is required; the operation itself checks the policies
-	Always   Auth = "always" // a valid token is required; the route works even if the audit log fails
-	ByClient Auth = "client" // a valid token or application credentials; errors use the OAuth format
+	Public              Auth = "public" // no authentication
+	ByToken             Auth = "token"  // a valid token is required; the operation itself checks the policies
+	ByTokenWithoutAudit Auth = "always" // a valid token is required; the route works even if the audit log fails
+	ByClient            Auth = "client" // a valid token or application credentials; errors use the OAuth format
 
 	ByAccessToken  Auth = "holder" // an end user's access token, which the operation checks
 	ByIssuerClient Auth = "oauth"  // like ByClient, but an issuer's OAuth clients are accepted too; see authenticateOAuth
@@ -23,24 +24,101 @@ const (
 	ByShares  Auth = "shares"  // a token is required, except at the node itself; see authenticateHolder
 )
 
-// Route is one row of the route table. Its zero values are the usual and the safe ones.
+// Route is one row of the route table. It declares everything that the server needs to know about the route, and a row
+// leaves out what is usual. The zero values are the safe ones: a route needs a token, rejects unknown fields, and counts
+// as a write if its methods can be one.
 type Route struct {
 	Methods   string // HTTP methods, separated by spaces; LIST also matches GET ?list=true
 	Path      string // path below /v1/ unless it begins with a slash, with {variables}
-	Operation string // name in package audit/operation; labels metrics, and the record of a request whose body is refused
+	Operation string // name in package audit/operation, for metrics and for the record of a denied body
 	Summary   string // description in the OpenAPI document and the API reference
 	Handler   Handler
 
-	Auth Auth // token if it is empty
+	// Auth is how the caller authenticates. The default is [ByToken].
+	Auth Auth
+	// Effect is what a request does to the replicated state. The default is [MayWrite] if the route takes POST, PUT, or
+	// DELETE, and otherwise [NoWrite].
+	Effect Effect
 	// Vault is true if Vault has this route too. Unknown fields then get a warning instead of an error.
 	Vault bool
-	// Body is the size limit of the request body, in bytes. By default it is [ControlBody] if the route
-	// takes POST or PUT, and otherwise [NoBody].
+	// Body is the size limit of the request body, in bytes. The default is [ControlBody] if the route takes POST or
+	// PUT, and otherwise [NoBody].
 	Body int64
-	// Timeout is the timeout of the request's context. By default it is [Commit] if the route takes POST,
-	// PUT, or DELETE, and otherwise [Quick].
+	// Timeout limits the request's context, and decides nothing else. The default follows from Effect and Streams.
 	Timeout time.Duration
+
+	// Few routes need any of the remaining fields.
+
+	// NodeLocal is true if the route acts on the node that receives the request, so that a retry or the next step must
+	// reach the same node. For example, shares that are spread over two nodes unseal neither.
+	NodeLocal bool
+	// Streams is true if the handler reads or writes a body of unlimited size by itself.
+	Streams bool
+	// Wrapping says whether the response can be wrapped. The default is [CanWrap] for a JSON handler that authenticates
+	// [ByToken] and doesn't stream, and otherwise [NeverWrap].
+	Wrapping Wrapping
+	// Lists is true if "not found" means an empty list, which the metrics count as a success. LIST implies it.
+	Lists bool
+	// DataAtTopLevel copies the data's fields to the top level of the envelope, as Vault does on its oldest paths.
+	DataAtTopLevel bool
+	// HandlerChecksPolicy tells policy warnings that rules apply to this route, although it is [Public].
+	HandlerChecksPolicy bool
+
+	// IgnoresIdempotencyKey is true if the operation has its own rule for retries.
+	IgnoresIdempotencyKey bool
+	// SecretBody leaves the body out of the hash that is stored with an idempotency key, where someone could test
+	// guesses against it. The operation must then reject every retry.
+	SecretBody bool
+	// TooLargeAdvice is added to the error for a body that exceeds the limit.
+	TooLargeAdvice string
+
+	// LastVariable says what the last variable of Path may contain. All routes with one Path must agree.
+	LastVariable VariableKind
+	// YieldsWrites leaves POST, PUT, and DELETE on this path to a later route that has a variable in its place.
+	YieldsWrites bool
 }
+
+// Effect is what a route's requests do to the replicated state.
+type Effect int
+
+const (
+	// MayWrite is for requests that may commit a change.
+	MayWrite Effect = iota + 1
+	// NoWrite is for requests that the node handles from memory, and that a client can safely retry.
+	NoWrite
+	// MayConsume is like NoWrite, except that a request may use up a single-use credential that it presents.
+	MayConsume
+	// SlowRead is for requests that change nothing, but wait for other nodes, another server, or a stream. The server
+	// handles them like writes.
+	SlowRead
+)
+
+// HandledAsWrite reports whether the route's requests wait for more than this node's memory. The server keeps the body
+// of such a request for a retry, lifts the connection's read deadline while it runs, and never withholds its response
+// once the operation has succeeded.
+func (r *Route) HandledAsWrite() bool { return r.Effect != NoWrite && r.Effect != MayConsume }
+
+// Wrapping says how a route treats a request for response wrapping.
+type Wrapping int
+
+const (
+	// NeverWrap rejects the request before it has any effect.
+	NeverWrap Wrapping = iota + 1
+	// CanWrap stores the response, and sends a wrapping token instead.
+	CanWrap
+	// ReplacesWrapped is like CanWrap, for a route that removes a wrapped response, and so needs no room for a new one.
+	ReplacesWrapped
+)
+
+// VariableKind says what a path variable may contain.
+type VariableKind int
+
+const (
+	OneName       VariableKind = iota // one valid name
+	Subpath                           // one or more valid names, separated by slashes
+	MountPath                         // like Subpath, but further fixed segments may follow it
+	UncheckedName                     // any text, even with slashes, which the operation must validate
+)
 
 // Area is a part of the route table, and of the API reference.
 type Area struct {
@@ -59,13 +137,47 @@ func NewArea(name string, groups ...[]*Route) Area {
 
 // setDefaults fills in the fields that the row leaves out.
 func (r *Route) setDefaults() {
-	body, timeout := int64(NoBody), Quick
-	if strings.Contains(r.Methods, "POST") || strings.Contains(r.Methods, "PUT") {
-		body, timeout = ControlBody, Commit
-	} else if strings.Contains(r.Methods, "DELETE") {
-		timeout = Commit
+	r.Auth = cmp.Or(r.Auth, ByToken)
+	r.Effect = cmp.Or(r.Effect, r.defaultEffect())
+	r.Body = cmp.Or(r.Body, r.defaultBody())
+	r.Timeout = cmp.Or(r.Timeout, r.defaultTimeout())
+	r.Wrapping = cmp.Or(r.Wrapping, r.defaultWrapping())
+	r.Lists = r.Lists || r.takes(MethodList)
+}
+
+func (r *Route) takes(method string) bool { return slices.Contains(strings.Fields(r.Methods), method) }
+
+func (r *Route) defaultEffect() Effect {
+	if r.takes(http.MethodPost) || r.takes(http.MethodPut) || r.takes(http.MethodDelete) {
+		return MayWrite
 	}
-	r.Auth, r.Body, r.Timeout = cmp.Or(r.Auth, ByToken), cmp.Or(r.Body, body), cmp.Or(r.Timeout, timeout)
+	return NoWrite
+}
+
+func (r *Route) defaultBody() int64 {
+	if r.takes(http.MethodPost) || r.takes(http.MethodPut) {
+		return ControlBody
+	}
+	return NoBody
+}
+
+func (r *Route) defaultTimeout() time.Duration {
+	switch {
+	case r.Streams:
+		return StreamTimeout
+	case r.HandledAsWrite():
+		return CommitTimeout
+	}
+	return QuickTimeout
+}
+
+// defaultWrapping allows wrapping only if the response has an owner, and is sure to pass through [Request.Send]. A
+// handler that writes to the connection itself would send in plaintext what the client wanted wrapped.
+func (r *Route) defaultWrapping() Wrapping {
+	if r.Auth == ByToken && r.Handler.usesReply && !r.Streams {
+		return CanWrap
+	}
+	return NeverWrap
 }
 
 // FullPath returns the route's path from the root.
@@ -79,10 +191,10 @@ func (r *Route) FullPath() string {
 // NoBody is the body limit for routes that take no body. Routes that stream their body also use it.
 const NoBody = -1
 
+// The values of Route.Timeout.
 const (
-	Quick  = 10 * time.Second // timeout for requests that are served from memory
-	Commit = 15 * time.Second // timeout for requests that wait for a raft commit
-	Making = 45 * time.Second // timeout for requests that generate keys or set up the cluster
-
-	Streaming = 2 * time.Hour // timeout for uploads and downloads of unlimited size; see also streamIdleTimeout
+	QuickTimeout  = 10 * time.Second // for requests that are handled from memory
+	CommitTimeout = 15 * time.Second // for requests that wait for a Raft commit or for other nodes
+	LongTimeout   = 45 * time.Second // for requests that generate keys, set up the cluster, or call another server
+	StreamTimeout = 2 * time.Hour    // for uploads and downloads of unlimited size
 )

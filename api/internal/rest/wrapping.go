@@ -38,7 +38,7 @@ func parseWrapTTL(rq *Request) error {
 // Wrappable reports whether the route's responses can be wrapped. That excludes streams, responses
 // whose form an RFC or a gateway dictates, and all that must work without a caller or a quorum.
 func (r *Route) Wrappable() bool {
-	isRaw := r.Timeout == Streaming || strings.HasPrefix(r.Operation, auditTilesPrefix) ||
+	isRaw := r.Timeout == StreamTimeout || strings.HasPrefix(r.Operation, auditTilesPrefix) ||
 		r.Operation == "sys/internal/specs/openapi"
 	return r.Auth == ByToken && !isRaw && r.Operation != "sys/console/session/open" ||
 		mountpath.IsLogin(r.Operation) || r.Operation == "sys/wrapping/unwrap"
@@ -62,7 +62,7 @@ func checkWrapping(rq *Request) error {
 func sendWrapped(rq *Request, status int, body []byte) {
 	defer clear(body)
 	r := &wrapping.Response{Status: status, Body: body, RequestID: rq.Origin.RequestID}
-	r.Wrote = rq.Route.Timeout != Quick || rq.Route.Operation == "jwt/verify" || rq.Route.Operation == "jwt/decrypt" // these two use up single-use JWTs
+	r.Wrote = rq.Route.Timeout != QuickTimeout || rq.Route.Operation == "jwt/verify" || rq.Route.Operation == "jwt/decrypt" // these two use up single-use JWTs
 	switch out := rq.result.(type) {
 	case Issued:
 		if r.Accessor = out.Auth.Accessor; rq.Route.Auth == Public {

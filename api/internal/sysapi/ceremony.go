@@ -22,10 +22,10 @@ func CeremonyRoutes(service *kms.Service) (routes []*rest.Route) {
 				Auth: rest.ByShares, Vault: true,
 				Summary: "Describe this node's ceremony for a root token.", Handler: ceremonyRead(k.RootStatus)},
 			{Methods: "POST PUT", Path: base + "/attempt", Operation: "sys/generate-root/start",
-				Auth: rest.ByShares, Vault: true, Timeout: rest.Quick,
+				Auth: rest.ByShares, Vault: true, Effect: rest.NoWrite,
 				Summary: "Start a ceremony for a root token.", Handler: ceremonyStep(k.StartRoot)},
 			{Methods: "DELETE", Path: base + "/attempt", Operation: "sys/generate-root/cancel",
-				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Timeout: rest.Quick,
+				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Effect: rest.NoWrite,
 				Summary: "Cancel the ceremony for a root token.", Handler: rest.Update(k.CancelRoot)},
 			{Methods: "POST PUT", Path: base + "/update", Operation: "sys/generate-root/share",
 				Auth: rest.ByShares, Vault: true,
@@ -38,24 +38,24 @@ func CeremonyRoutes(service *kms.Service) (routes []*rest.Route) {
 			{Methods: "GET", Path: base + "/init", Operation: "sys/rekey/status", Auth: rest.ByShares, Vault: true,
 				Summary: "Describe this node's rekey.", Handler: ceremonyRead(k.RekeyStatus)},
 			{Methods: "POST PUT", Path: base + "/init", Operation: "sys/rekey/start",
-				Auth: rest.ByShares, Vault: true, Timeout: rest.Quick,
+				Auth: rest.ByShares, Vault: true, Effect: rest.NoWrite,
 				Summary: "Start a rekey.", Handler: ceremonyStep(k.StartRekey)},
 			{Methods: "DELETE", Path: base + "/init", Operation: "sys/rekey/cancel",
-				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Timeout: rest.Quick,
+				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Effect: rest.NoWrite,
 				Summary: "Cancel the rekey.", Handler: rest.Update(k.CancelRekey)},
 			{Methods: "POST PUT", Path: base + "/update", Operation: "sys/rekey/share",
-				Auth: rest.ByShares, Vault: true, Timeout: rest.Making,
+				Auth: rest.ByShares, Vault: true, Timeout: rest.LongTimeout,
 				Summary: "Submit an old share. The last one returns the new shares.",
 				Handler: ceremonyStep(k.SubmitOldShare)},
 			{Methods: "GET", Path: base + "/verify", Operation: "sys/rekey/status", Auth: rest.ByShares, Vault: true,
 				Summary: "Describe the verification of the new shares.", Handler: ceremonyRead(k.VerificationStatus)},
 			{Methods: "POST PUT", Path: base + "/verify", Operation: "sys/rekey/verify",
-				Auth: rest.ByShares, Vault: true, Timeout: rest.Making,
+				Auth: rest.ByShares, Vault: true, Timeout: rest.LongTimeout,
 				Summary: "Send a new share back. The last one makes the new shares take effect. " +
 					"With the verification `receipt`, send only the nonce.",
 				Handler: ceremonyStep(k.SubmitNewShare).Requiring("nonce")},
 			{Methods: "DELETE", Path: base + "/verify", Operation: "sys/rekey/verify-restart",
-				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Timeout: rest.Quick,
+				Auth: rest.ByShares, Vault: true, Body: rest.ControlBody, Effect: rest.NoWrite,
 				Summary: "Restart the verification under a new nonce.", Handler: ceremonyStep(k.RestartVerification)},
 		}...)
 	}
@@ -63,7 +63,12 @@ func CeremonyRoutes(service *kms.Service) (routes []*rest.Route) {
 		&rest.Route{Methods: "GET", Path: "sys/rotate/root/result", Operation: "sys/rekey/result",
 			Summary: "Describe the last rekey and the data that earlier shares still open. Needs sudo.",
 			Handler: ceremonyRead(k.RekeyResult)})
-	for _, r := range routes { // a step declares its response with and without the envelope, and each path has one of them
+
+	for _, r := range routes {
+		r.NodeLocal = true
+		r.IgnoresIdempotencyKey = r.Auth == rest.ByShares // a ceremony counts each share once anyway
+
+		// A step declares its response with and without the envelope, and each path has one of them.
 		if both := r.Handler.Responses; len(both) == 2 && rest.VaultCeremony(r.Path) == "" {
 			r.Handler.Responses = both[:1]
 		} else if len(both) == 2 {

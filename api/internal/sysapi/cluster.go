@@ -29,7 +29,7 @@ func MemberRoutes(k *kms.Service) []*rest.Route {
 			Vault:   true,
 			Summary: "List the cluster's nodes and their status.", Handler: rest.HandleQuery(raftConfiguration)},
 		{Methods: "POST PUT", Path: "sys/storage/raft/join", Operation: "sys/storage/raft/join",
-			Auth: rest.Public, Vault: true, Timeout: rest.Making,
+			Auth: rest.Public, Vault: true, Timeout: rest.LongTimeout, NodeLocal: true,
 			Summary: "Join this node to a cluster.", Handler: rest.Handle(joinCluster)},
 		{Methods: "POST PUT", Path: "sys/storage/raft/admit", Operation: "sys/storage/raft/admit", Auth: rest.Public,
 			Summary: "Admit a node that has a join token.", Handler: rest.Handle(admitNode).After(refuseIfSealed)},

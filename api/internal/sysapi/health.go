@@ -21,12 +21,14 @@ func MonitoringRoutes() []*rest.Route {
 		{Methods: "HEAD", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
 			Summary: "Report this node's health in the HTTP status only.", Handler: healthHandler},
 		{Methods: "GET", Path: "sys/metrics", Operation: "sys/metrics", Auth: rest.Public, Vault: true,
+			HandlerChecksPolicy: true,
 			Summary: "Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are " +
 				"configured as public.",
 			Handler: rest.MetricsHandler()},
 		{Methods: "GET", Path: "/metrics", Operation: "sys/metrics", Auth: rest.Public,
-			Summary: "The same as `sys/metrics`, at the path that Prometheus scrapes by default.",
-			Handler: rest.MetricsHandler()},
+			HandlerChecksPolicy: true,
+			Summary:             "The same as `sys/metrics`, at the path that Prometheus scrapes by default.",
+			Handler:             rest.MetricsHandler()},
 	}
 }
 

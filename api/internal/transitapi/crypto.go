@@ -121,14 +121,14 @@ func encrypt(rq *rest.Request, in *wire.EncryptRequest) (any, error) {
 }
 
 // encryptOrUpsert gives a request for a missing key as much time as one that creates a key. The
-// route stays a quick one, whose response may be withheld: a repeated request finds the key.
+// route is still declared as rest.NoWrite, because its response is safe to withhold: a retry finds the key.
 func encryptOrUpsert(rq *rest.Request, upsert transit.UpsertOptions, items []transit.Item, batch bool) ([]transit.Result, error) {
 	ref := rq.KeyRef()
 	if !transit.KeyMissing(rq.Call, ref) {
 		return rq.Server.KMS.Transit.Encrypt(rq.Call, ref, items, batch)
 	}
 	rq.ClearReadDeadline()
-	ctx, cancel := context.WithTimeout(rq.HTTP.Context(), rest.Making)
+	ctx, cancel := context.WithTimeout(rq.HTTP.Context(), rest.LongTimeout)
 	defer cancel()
 	return rq.Server.KMS.Transit.Upsert(ctx, rq.Call, ref, upsert, items, batch)
 }
