@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
@@ -194,7 +195,7 @@ func TestTheDefaultPolicy(t *testing.T) {
 			apitest.WantError(t, fixture.PostForm(n, route.Fill(), token, nil), 401, "invalid_credentials")
 			continue
 		}
-		if route.Auth == rest.ByAccessToken { // and here only an end user's access token
+		if route.Auth == jwtapi.ByAccessToken { // and here only an end user's access token
 			continue
 		}
 		for _, method := range route.Methods {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 )
 
 // No issuer endpoint returns a private key or shared secret. The test calls every issuer route with
@@ -54,10 +54,10 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 				if _, form := body.(string); form {
 					headers = []string{"Content-Type", fixture.FormType}
 				}
-				if route.Auth == rest.ByGateway { // the end user's token goes in Authorization
+				if route.Auth == jwtapi.ByGateway { // the end user's token goes in Authorization
 					headers = []string{"Authorization", "Bearer " + tokens[name]}
 				}
-				if route.Auth == rest.ByAccessToken {
+				if route.Auth == jwtapi.ByAccessToken {
 					n.Must("jwt/issuers/"+name+"/profiles/openid", object{"audience": []string{"api"}, "scopes": []string{"openid"}})
 					body, headers = nil, []string{"Authorization", "Bearer " + n.Must("jwt/sign/"+name+"/openid", object{"sub": "user:1", "scope": "openid"}).Text("data", "token")}
 				}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 )
 
 // No endpoint returns a private key in any encoding. The test calls every route with every method,
@@ -135,7 +135,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			body = object{"token": fixture.WrappingToken(t, n)}
 		}
 		var r apitest.Reply
-		if route.Auth == rest.ByShares {
+		if route.Auth == sysapi.ByShares {
 			r, share = callWithinCeremony(t, n, method, path, share)
 		} else {
 			r = n.Do(method, path, token, body, headers...)

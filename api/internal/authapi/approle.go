@@ -13,7 +13,7 @@ func AppRoleRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "auth/approle/login", Operation: "auth/approle/login",
 			Auth: rest.Public, Vault: true, Wrapping: rest.CanWrap,
-			Summary: "Log in with a role ID and a secret ID.", Handler: rest.Login(k.AppRole.Login)},
+			Summary: "Log in with a role ID and a secret ID.", Handler: Login(k.AppRole.Login)},
 		{Methods: "LIST", Path: "auth/approle/role", Operation: "auth/approle/role/list", Vault: true,
 			Summary: "List the roles.", Handler: rest.List(k.AppRole.ListRoles)},
 		{Methods: "GET", Path: "auth/approle/role/{role}", Operation: "auth/approle/role/read", Vault: true,

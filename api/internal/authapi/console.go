@@ -32,7 +32,7 @@ var errNoConsole = errs.Errorf(errs.Unsupported, "the console is disabled on thi
 
 func listLogins(rq *rest.Request, _ *rest.Nothing) (*wire.ConsoleLogins, error) {
 	rq.WithoutRecord()
-	if err := rq.Begin(true); err != nil {
+	if err := rq.BeginWithoutAudit(); err != nil {
 		return nil, err
 	}
 	return rq.Server.KMS.Mounts.ConsoleLogins(rq.Call)

@@ -2,6 +2,7 @@ package authapi
 
 import (
 	"context"
+	"strings"
 
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
@@ -23,11 +24,11 @@ func JWTRoutes(service *kms.Service) (routes []*rest.Route) {
 				Auth: rest.Public, Vault: true, Body: jwtLoginBody, Timeout: rest.LongTimeout,
 				Wrapping: rest.CanWrap,
 				Summary:  "Log in with a JWT. A mount of the type `oidc` has the same routes as one of the type `jwt`.",
-				Handler:  rest.Login(k.Login)},
+				Handler:  Login(k.Login)},
 			{Methods: "POST PUT", Path: "auth/" + typ + "/oidc/auth_url", Operation: "auth/" + typ + "/oidc/auth_url",
 				Auth: rest.Public, Vault: true, Body: jwtLoginBody, Timeout: rest.LongTimeout,
 				Summary: "Begin a person's login: get the provider's URL for the browser.",
-				Handler: rest.BeforeLogin(k.AuthURL)},
+				Handler: beforeLogin(k.AuthURL)},
 			{Methods: "GET", Path: "auth/" + typ + "/oidc/callback", Operation: "auth/" + typ + "/login",
 				Auth: rest.Public, Vault: true, Timeout: rest.LongTimeout, Effect: rest.MayWrite,
 				Wrapping: rest.CanWrap,
@@ -36,7 +37,7 @@ func JWTRoutes(service *kms.Service) (routes []*rest.Route) {
 			{Methods: "POST PUT", Path: "auth/" + typ + "/oidc/callback", Operation: "auth/" + typ + "/login",
 				Auth: rest.Public, Vault: true, Body: jwtLoginBody, Timeout: rest.LongTimeout,
 				Wrapping: rest.CanWrap,
-				Summary:  "Finish a person's login.", Handler: rest.Login(k.Callback)},
+				Summary:  "Finish a person's login.", Handler: Login(k.Callback)},
 			{Methods: "POST PUT", Path: "auth/" + typ + "/explain", Operation: "auth/" + typ + "/explain",
 				Timeout: rest.LongTimeout, Effect: rest.SlowRead,
 				Summary: "Show which rules of a role a JWT meets. No token is issued.", Handler: rest.Write(k.Explain)},
@@ -57,6 +58,10 @@ func JWTRoutes(service *kms.Service) (routes []*rest.Route) {
 				Vault:   true,
 				Summary: "Delete a role.", Handler: rest.Remove(k.DeleteRole)},
 		}...)
+	}
+
+	for _, r := range routes {
+		r.DocumentedWith = strings.Replace(r.Operation, "auth/oidc/", "auth/jwt/", 1)
 	}
 	return routes
 }
@@ -80,10 +85,10 @@ func callbackInQuery(method func(context.Context, *kms.Call, wire.OIDCCallbackRe
 		if q.Issuer.Given() {
 			in.Issuer = wire.StringOf(q.Issuer.Text())
 		}
-		if err := rq.Begin(false); err != nil {
+		if err := rq.Begin(); err != nil {
 			return rest.Issued{}, err
 		}
-		return rest.LoggedIn(method(rq.Context(), rq.Call, in))
+		return loggedIn(method(rq.Context(), rq.Call, in))
 	})
 }
 
@@ -93,7 +98,7 @@ func KubernetesRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "POST PUT", Path: "auth/kubernetes/login", Operation: "auth/kubernetes/login",
 			Auth: rest.Public, Vault: true, Body: jwtLoginBody, Wrapping: rest.CanWrap,
 			Summary: "Log in with the token of a service account.",
-			Handler: rest.Login(k.KubeAuth.Login).Requiring("role", "jwt")},
+			Handler: Login(k.KubeAuth.Login).Requiring("role", "jwt")},
 		{Methods: "POST PUT", Path: "auth/kubernetes/explain", Operation: "auth/kubernetes/explain", Effect: rest.NoWrite,
 			Summary: "Show which rules of a role a service account's token meets. No token is issued.",
 			Handler: rest.Write(k.KubeAuth.Explain)},
@@ -121,7 +126,7 @@ func CertRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "auth/cert/login", Operation: "auth/cert/login", Auth: rest.Public, Vault: true,
 			Wrapping: rest.CanWrap,
-			Summary:  "Log in with the client certificate of the connection.", Handler: rest.Login(k.CertAuth.Login)},
+			Summary:  "Log in with the client certificate of the connection.", Handler: Login(k.CertAuth.Login)},
 		{Methods: "POST PUT", Path: "auth/cert/explain", Operation: "auth/cert/explain", Effect: rest.NoWrite,
 			Summary: "Show which rules of a role a certificate meets. No token is issued.",
 			Handler: rest.Write(k.CertAuth.Explain)},
@@ -148,4 +153,28 @@ func CertRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "DELETE", Path: "auth/cert/crls/{name}", Operation: "auth/cert/crl/delete", Vault: true,
 			Summary: "Delete a CRL.", Handler: rest.Remove(k.CertAuth.DeleteCRL)},
 	}
+}
+
+// beforeLogin is like [rest.Write], for a public route.
+func beforeLogin[Req, Resp any](method func(context.Context, *kms.Call, Req) (Resp, error)) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, in *Req) (out Resp, err error) {
+		if err := rq.Begin(); err != nil {
+			return out, err
+		}
+		return method(rq.Context(), rq.Call, *in)
+	})
+}
+
+// Login adapts the login of an auth method. Its route is public, can be wrapped, and has the operation auth/TYPE/login.
+func Login[Req any](method func(context.Context, *kms.Call, Req) (kms.Token, auth.TokenInfo, error)) rest.Handler {
+	return beforeLogin(func(ctx context.Context, c *kms.Call, in Req) (rest.Issued, error) {
+		return loggedIn(method(ctx, c, in))
+	})
+}
+
+func loggedIn(token kms.Token, info auth.TokenInfo, err error) (rest.Issued, error) {
+	if err != nil {
+		return rest.Issued{}, err
+	}
+	return rest.Issued{Auth: authOf(info, token.Reveal())}, nil
 }

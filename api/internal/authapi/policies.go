@@ -23,8 +23,8 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "LIST GET", Path: "sys/policies/acl", Operation: "sys/policy/list", Vault: true,
 			Summary: "List the policies.", Handler: rest.List(k.Auth.ListPolicies)},
 		{Methods: "GET", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/read", Vault: true,
-			LastVariable: rest.UncheckedName,
-			Summary:      "Read a policy.", Handler: rest.Handle(readPolicy)},
+			LastVariable: rest.UncheckedName, BeforeRouting: &rest.PathRule{Respell: auth.PolicyPath},
+			Summary: "Read a policy.", Handler: rest.Handle(readPolicy)},
 		{Methods: "POST PUT", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/write", Vault: true,
 			LastVariable: rest.UncheckedName,
 			Summary:      "Write a policy.", Handler: rest.HandleQuery(writeOrCreatePolicy)},
@@ -36,7 +36,8 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 			Summary:        "List the policies in Vault's legacy format.", Handler: rest.Handle(listPoliciesLegacy)},
 		{Methods: "GET", Path: "sys/policy/{policy}", Operation: "sys/policy/read", Vault: true,
 			DataAtTopLevel: true, LastVariable: rest.UncheckedName,
-			Summary: "Read a policy in Vault's legacy format.", Handler: rest.Handle(readPolicyLegacy)},
+			BeforeRouting: &rest.PathRule{Respell: auth.PolicyPath},
+			Summary:       "Read a policy in Vault's legacy format.", Handler: rest.Handle(readPolicyLegacy)},
 		{Methods: "POST PUT", Path: "sys/policy/{policy}", Operation: "sys/policy/write", Vault: true,
 			LastVariable: rest.UncheckedName,
 			Summary:      "Write a policy in Vault's legacy format.", Handler: rest.Handle(writePolicyLegacy)},
@@ -86,7 +87,7 @@ func writePolicy(rq *rest.Request, in *wire.PolicyRequest, requireUnused bool) (
 	text := policyText(in.Policy.Value)
 	err := write(rq.Context(), rq.Call, rq.Vars["policy"], text)
 	if err == nil {
-		rq.Call.WarnMinor(auth.RuleWarnings(text, rq.FlawOfRule)...)
+		rq.Call.WarnMinor(ruleWarnings(rq, text)...)
 		if escapedRule.MatchString(text) {
 			rq.Call.WarnMinor("a rule after a literal \\n is part of a comment and has no effect: replace \\n with " +
 				"a real line break")
@@ -127,7 +128,7 @@ func checkPolicy(rq *rest.Request, in *wire.PolicyCheckRequest) (any, error) {
 	if in.Policy.Set && alone {
 		rules, err := rq.Server.KMS.Auth.CheckPolicyText(rq.Call, in.Policy.Value)
 		if err == nil {
-			rq.Call.Warn(auth.RuleWarnings(in.Policy.Value, rq.FlawOfRule)...)
+			rq.Call.Warn(ruleWarnings(rq, in.Policy.Value)...)
 		}
 		return &wire.PolicyTextData{Valid: true, Rules: rules}, err
 	}
@@ -145,7 +146,7 @@ func checkPolicy(rq *rest.Request, in *wire.PolicyCheckRequest) (any, error) {
 		return nil, err
 	}
 	if in.Policy.Set {
-		rq.Call.Warn(auth.RuleWarnings(in.Policy.Value, rq.FlawOfRule)...)
+		rq.Call.Warn(ruleWarnings(rq, in.Policy.Value)...)
 	}
 	out := &wire.PolicyCheckData{
 		Allowed: e.Allowed, Path: e.Path, Capabilities: e.Capabilities.Strings(), Reason: e.Reason, More: e.More, Hints: e.Hints,

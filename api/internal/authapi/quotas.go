@@ -34,7 +34,7 @@ func writeQuota(rq *rest.Request, in *wire.QuotaRequest) (rest.Nothing, error) {
 		return rest.Nothing{}, err
 	}
 	path := strings.TrimSuffix(in.Path.Value, "/")
-	if path != "" && !rq.Serves(path) && (strings.HasSuffix(path, "*") || !rq.Serves(path+"/*")) {
+	if path != "" && !serves(rq, path) && (strings.HasSuffix(path, "*") || !serves(rq, path+"/*")) {
 		rq.Call.WarnMinor("nothing is served at or below this path, so the rate limit does nothing; check its spelling")
 	}
 	return rest.Nothing{}, nil

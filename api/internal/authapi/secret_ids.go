@@ -34,8 +34,11 @@ func issueSecretID(rq *rest.Request, in *wire.SecretIDRequest, custom *kms.Secre
 	if err != nil {
 		return nil, err
 	}
+
+	seconds := int64(info.TTL / time.Second)
+	rq.NoteCredential(rest.Credential{Kind: "secret id", Accessor: info.Accessor, Seconds: seconds})
 	return &wire.SecretIDCreated{
-		SecretID: wire.SecretOf(text.Reveal()), Accessor: info.Accessor, NumUses: info.Uses, TTL: int64(info.TTL / time.Second),
+		SecretID: wire.SecretOf(text.Reveal()), Accessor: info.Accessor, NumUses: info.Uses, TTL: seconds,
 	}, nil
 }
 

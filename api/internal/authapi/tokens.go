@@ -2,6 +2,7 @@ package authapi
 
 import (
 	"net/http"
+	"time"
 
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
@@ -112,7 +113,7 @@ func issueToken(rq *rest.Request, in *wire.TokenCreateRequest, role string, orph
 	if err != nil {
 		return rest.Issued{}, err
 	}
-	return rest.Issued{Auth: rest.AuthOf(info, token.Reveal())}, nil
+	return rest.Issued{Auth: authOf(info, token.Reveal())}, nil
 }
 
 // checkTokenOptions refuses Vault token options that Signet does not support. Ignoring them could
@@ -200,7 +201,7 @@ func renewToken(rq *rest.Request, ref auth.TokenRef, in *wire.RenewRequest, toke
 	if err != nil {
 		return rest.Issued{}, err
 	}
-	return rest.Issued{Auth: rest.AuthOf(t, token)}, nil
+	return rest.Issued{Auth: authOf(t, token)}, nil
 }
 
 func revokeSelf(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
@@ -233,4 +234,17 @@ func revokeToken(rq *rest.Request, ref auth.TokenRef, orphan bool) (rest.Nothing
 		return rest.Nothing{}, rq.Server.KMS.Wrapping.RevokeToken(ctx, rq.Call, ref, orphan)
 	}
 	return rest.Nothing{}, rq.Server.KMS.Auth.RevokeToken(ctx, rq.Call, ref, orphan)
+}
+
+func authOf(t auth.TokenInfo, token string) *wire.Auth {
+	meta := t.Meta
+	if meta == nil {
+		meta = map[string]string{}
+	}
+	d := t.Data()
+	return &wire.Auth{
+		ClientToken: wire.SecretOf(token), Accessor: d.Accessor, Policies: t.Policies, TokenPolicies: t.Policies,
+		IdentityPolicies: []string{}, Metadata: meta, LeaseDuration: int64(t.Left / time.Second), Renewable: t.Renewable,
+		Orphan: t.Orphan, TokenType: d.Type, NumUses: t.Uses,
+	}
 }

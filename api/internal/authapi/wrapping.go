@@ -20,13 +20,14 @@ func WrappingRoutes(k *kms.Service) []*rest.Route {
 			Summary:    "Wrap the JSON object in the body. Needs the header X-Vault-Wrap-TTL.", Handler: rest.Handle(wrapData)},
 		{Methods: "POST PUT", Path: "sys/wrapping/unwrap", Operation: "sys/wrapping/unwrap",
 			Auth: rest.Public, Vault: true, Wrapping: rest.ReplacesWrapped, HandlerChecksPolicy: true,
+			AuthDoc: rest.TokenCheckedByHandler,
 			Summary: "Exchange a wrapping token for its response, once. Send it as the client token, or in the body " +
 				"along with any valid client token.",
 			Handler: rest.Handle(unwrapResponse).Returning(
 				rest.RawResponse("application/json").When("200", "The body is the response that was wrapped."),
 				rest.RawResponse("application/json").When("400", "The wrapped response is a batch with failed items."))},
 		{Methods: "GET POST PUT", Path: "sys/wrapping/lookup", Operation: "sys/wrapping/lookup",
-			Auth: rest.Public, Vault: true, Effect: rest.NoWrite,
+			Auth: rest.Public, Vault: true, Effect: rest.NoWrite, AuthDoc: rest.TokenCheckedByHandler,
 			Summary: "Describe a wrapping token without using it.", Handler: rest.Handle(lookupWrapping)},
 		{Methods: "POST PUT", Path: "sys/wrapping/rewrap", Operation: "sys/wrapping/rewrap", Vault: true,
 			Wrapping: rest.ReplacesWrapped,
@@ -79,7 +80,7 @@ func rewrapResponse(rq *rest.Request, in *wire.TokenRequest) (*wire.WrapInfo, er
 
 // beginWithTokens starts the call of a route whose credential may be in the body.
 func beginWithTokens(rq *rest.Request, in *wire.TokenRequest) (wrapping.Presented, error) {
-	if err := rq.Begin(false); err != nil {
+	if err := rq.Begin(); err != nil {
 		return wrapping.Presented{}, err
 	}
 	return wrapping.Presented{Client: kms.TokenFrom(rest.TokenOf(rq.HTTP)), Body: kms.TokenFrom(in.Token.Reveal())}, nil

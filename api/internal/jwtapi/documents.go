@@ -103,7 +103,7 @@ func matchesETag(lines []string, etag string) bool {
 // issuerDocument returns a public document for the issuer named in the path.
 func issuerDocument(rq *rest.Request, kind jwt.DocumentKind) (jwt.Document, error) {
 	rq.WithoutRecord()
-	if err := rq.Begin(true); err != nil {
+	if err := rq.BeginWithoutAudit(); err != nil {
 		return jwt.Document{}, err
 	}
 	return rq.Server.KMS.JWT.IssuerDocument(rq.Call, rq.Vars["issuer"], kind)

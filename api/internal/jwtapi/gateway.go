@@ -80,7 +80,7 @@ func (d *demands) check() error {
 
 // queryDemands parses the token requirements in the gateway's query string.
 func queryDemands(query string) (d demands, err error) {
-	form, err := rest.ParseForm(query)
+	form, err := parseForm(query)
 	if err != nil {
 		return d, err
 	}

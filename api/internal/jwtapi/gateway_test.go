@@ -34,7 +34,7 @@ func TestGatewayRequirementsFromQuery(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for query, want := range map[string]error{
-		"audience=a&audience=b": rest.ErrFormDuplicate, "audience=a&%61udience=a": rest.ErrFormDuplicate, "audience=%zz": rest.ErrFormSyntax, "audience=%ff": rest.ErrFormSyntax,
+		"audience=a&audience=b": errFormDuplicate, "audience=a&%61udience=a": errFormDuplicate, "audience=%zz": rest.ErrFormSyntax, "audience=%ff": rest.ErrFormSyntax,
 		"audience=": errDemandEmpty, "audience": errDemandEmpty, "scope=a&audience=": errDemandEmpty,
 		"aud=a": errDemandName, "Audience=a": errDemandName, "single_use=true": errDemandName, "list=1": errDemandName,
 		"typ=at+jwt": errDemandTyp, "max_age=x": errDemandAge, "max_age=-1": errDemandAge, "max_age=0": errDemandAge,

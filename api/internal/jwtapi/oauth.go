@@ -7,8 +7,11 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/oauth"
 )
 
 // OAuthRoutes returns the OAuth endpoints that an issuer's metadata names. Like its documents, they
@@ -16,31 +19,87 @@ import (
 func OAuthRoutes() []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST", Path: "/issuers/{issuer}/token", Operation: "jwt/token",
-			Auth: rest.ByIssuerClient, Body: rest.FormBody,
-			Summary: "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).",
-			Handler: handleForm[tokenForm](serveToken, rest.ResponseOf[rest.Bare[wire.TokenResponse]]())},
+			Auth: ByIssuerClient, Body: rest.FormBody, Errors: oauthErrors,
+			BeforeRouting: issuerEndpoint("jwt/token/", approle.UseToken),
+			AuthDoc:       &rest.AuthDoc{Schemes: "basic none", Headers: []string{dpop.Header}},
+			Summary:       "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).",
+			Handler:       handleForm[tokenForm](serveToken, rest.ResponseOf[rest.Bare[wire.TokenResponse]]())},
 		{Methods: "POST", Path: "/issuers/{issuer}/revoke", Operation: "jwt/revocation",
-			Auth: rest.ByIssuerClient, Body: rest.FormBody,
-			Summary: "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).",
-			Handler: revocation()},
+			Auth: ByIssuerClient, Body: rest.FormBody, Errors: oauthErrors,
+			BeforeRouting: issuerEndpoint("jwt/revocation/", approle.UseRevoke),
+			Summary:       "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).",
+			Handler:       revocation()},
 		{Methods: "POST", Path: "/issuers/{issuer}/introspect", Operation: "jwt/introspect",
-			Auth: rest.ByIssuerClient, Body: rest.FormBody, Effect: rest.NoWrite,
-			Summary: "Report whether a JWT is active, and return its claims (RFC 7662).", Handler: introspection()},
+			Auth: ByIssuerClient, Body: rest.FormBody, Effect: rest.NoWrite, Errors: oauthErrors,
+			BeforeRouting:     issuerEndpoint("jwt/introspect/", approle.UseIntrospect),
+			FurtherPolicyPath: "jwt/unwrap/{issuer}",
+			Summary:           "Report whether a JWT is active, and return its claims (RFC 7662).", Handler: introspection()},
 		{Methods: "GET POST", Path: "/issuers/{issuer}/userinfo", Operation: "jwt/userinfo",
-			Auth: rest.ByAccessToken, Body: rest.FormBody, Effect: rest.NoWrite,
-			Summary: "Return the identity claims of the presented access token (OpenID Connect).",
-			Handler: handleForm[userInfoForm](serveUserInfo, rest.RawResponse("application/json")).Or(challenges()...)},
+			Auth: ByAccessToken, Body: rest.FormBody, Effect: rest.NoWrite, Errors: oauthErrors,
+			BeforeRouting: issuerEndpoint("jwt/userinfo/", useUserInfo),
+			Summary:       "Return the identity claims of the presented access token (OpenID Connect).",
+			Handler:       handleForm[userInfoForm](serveUserInfo, rest.RawResponse("application/json")).Or(challenges()...)},
 		{Methods: "OPTIONS", Path: "/issuers/{issuer}/userinfo", Operation: "jwt/preflight", Auth: rest.Public,
+			Errors:  oauthErrors,
 			Summary: "Respond to a browser's CORS preflight request.",
 			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
 		{Methods: "OPTIONS", Path: "/issuers/{issuer}/token", Operation: "jwt/preflight", Auth: rest.Public,
+			Errors:  oauthErrors,
 			Summary: "Respond to a browser's CORS preflight request.",
 			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
 		{Methods: "OPTIONS", Path: "/issuers/{issuer}/revoke", Operation: "jwt/preflight", Auth: rest.Public,
+			Errors:  oauthErrors,
 			Summary: "Respond to a browser's CORS preflight request.",
 			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
 	}
 }
+
+// useUserInfo stands for the one endpoint whose caller is not a client.
+const useUserInfo approle.ClientUse = -1
+
+// issuerEndpoint declares an OAuth endpoint below /issuers/. Policies, rate limits, and the audit log know it by
+// policyPrefix and the issuer's name, so that one rule covers an operation both here and below /v1/.
+//
+// Pages of any origin may get, use, and revoke tokens, because no cookie is involved.
+func issuerEndpoint(policyPrefix string, use approle.ClientUse) *rest.PathRule {
+	prepare := func(rq *rest.Request) {
+		rq.State = &requestState{atIssuer: true, use: use}
+		if use != approle.UseIntrospect {
+			rq.W.Header()["Access-Control-Allow-Origin"] = anyOrigin
+			rq.W.Header()["Access-Control-Expose-Headers"] = exposedHeaders
+		}
+	}
+	return &rest.PathRule{PolicyPrefix: policyPrefix, Prepare: prepare}
+}
+
+var (
+	anyOrigin      = []string{"*"}
+	exposedHeaders = []string{"DPoP-Nonce, WWW-Authenticate"} // RFC 9449, section 7.1
+)
+
+// requestState is what this package keeps between the steps of a request, and between the server's attempts at it.
+type requestState struct {
+	proof *jwt.Proof // see accessToken
+
+	atIssuer  bool // the path is an [issuerEndpoint]; otherwise, the remaining fields are unset
+	use       approle.ClientUse
+	byToken   bool                // the caller sent a token instead of a client's credentials
+	form      map[string]string   // nil until the body is read
+	resources map[string][]string // resource or audience → its values, which are not in form
+	token     *oauth.TokenRequest // the form's parameters, at the token endpoint
+}
+
+func stateOf(rq *rest.Request) *requestState {
+	state, ok := rq.State.(*requestState)
+	if !ok {
+		state = &requestState{}
+		rq.State = state
+	}
+	return state
+}
+
+// atIssuer reports whether the request's path is an [issuerEndpoint].
+func atIssuer(rq *rest.Request) bool { return rq.State != nil && stateOf(rq).atIssuer }
 
 // The OAuth endpoints (RFC 7662 and RFC 7009) take a form and respond without Vault's envelope.
 // Their errors follow RFC 6749, section 5.2.
@@ -116,9 +175,9 @@ func revocation() rest.Handler {
 
 // introspectJWT implements token introspection (RFC 7662).
 func introspectJWT(rq *rest.Request) error {
-	params, err := rq.ReadForm()
+	params, err := readForm(rq)
 	form := jwt.Form{Token: withoutBearer(params["token"]), Audience: params["audience"], Unwrap: acceptsOnlyJWT(rq.HTTP.Header), Err: err}
-	if rq.OAuth != nil && err == nil { // below /v1/, callers may rely on other parameters being ignored
+	if atIssuer(rq) && err == nil { // below /v1/, callers may rely on other parameters being ignored
 		form.Audience, form.Err = demandedAudience(params)
 	}
 	response, err := rq.Server.KMS.JWT.Introspect(rq.Call, rq.Vars["issuer"], form)
@@ -146,7 +205,7 @@ func withoutBearer(token string) string {
 
 // revocationJWT implements token revocation (RFC 7009).
 func revocationJWT(rq *rest.Request) error {
-	params, err := rq.ReadForm()
+	params, err := readForm(rq)
 	form := jwt.Form{Err: err}
 	if err == nil {
 		form.Token, form.Err = jwtToRevoke(params["token"])
@@ -189,7 +248,7 @@ func servePreflight(rq *rest.Request) error {
 	h := rq.W.Header()
 	delete(h, "Content-Type")
 	methods := "POST"
-	if rq.OAuth.Use == rest.UseUserInfo {
+	if stateOf(rq).use == useUserInfo {
 		methods = "GET, POST"
 	}
 	h.Set("Access-Control-Allow-Methods", methods)

@@ -15,12 +15,13 @@ import (
 )
 
 func serveToken(rq *rest.Request) (err error) {
-	req := rq.OAuth.Token
+	req := stateOf(rq).token
 	if req == nil {
-		if req, err = tokenRequestOf(rq.OAuth); err != nil {
+		if req, err = tokenRequestOf(stateOf(rq)); err != nil {
 			return err
 		}
-		rq.OAuth.Token, req.Proof.Proofs = req, rq.HTTP.Header[dpop.Header]
+		req.Proof.Proofs = rq.HTTP.Header[dpop.Header]
+		stateOf(rq).token = req
 	}
 	out, err := rq.Server.KMS.OAuth.Token(rq.Context(), rq.Call, rq.Vars["issuer"], req)
 	offerNonce(rq, &req.Proof)
@@ -44,11 +45,11 @@ var (
 )
 
 // tokenRequestOf converts the parameters of a request to the token endpoint.
-func tokenRequestOf(o *rest.OAuthRequest) (req *oauth.TokenRequest, err error) {
-	form := o.Form
+func tokenRequestOf(o *requestState) (req *oauth.TokenRequest, err error) {
+	form := o.form
 	req = &oauth.TokenRequest{GrantType: form["grant_type"], RedirectURI: form["redirect_uri"], CodeVerifier: form["code_verifier"], Scope: form["scope"]}
 	for _, name := range [...]string{"resource", "audience"} {
-		list := o.Resources[name]
+		list := o.resources[name]
 		if escaped := form[name]; escaped != "" && !slices.Contains(list, escaped) { // the name itself was percent-encoded
 			list = append(list, escaped)
 		}
@@ -96,7 +97,7 @@ func refuseNearMisses(form map[string]string, req *oauth.TokenRequest) error {
 // warnOfParameters warns of the parameters of a token request that have no effect, such as expires_in.
 // They cannot be refused (RFC 6749, section 3.2).
 func warnOfParameters(rq *rest.Request) {
-	form := rq.OAuth.Form
+	form := stateOf(rq).form
 	used := []string{"grant_type", "client_id", "client_secret", "scope", "resource", "audience"}
 	switch form["grant_type"] {
 	case wire.GrantAuthorizationCode:

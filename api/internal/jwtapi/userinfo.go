@@ -32,7 +32,7 @@ func userInfoRequest(rq *rest.Request) (q jwt.UserInfoRequest, err error) {
 	if rq.HTTP.Method != http.MethodPost || !rest.HasFormType(rq.HTTP) {
 		return q, nil
 	}
-	form, err := rq.ReadOAuthForm()
+	form, err := readPublicForm(rq)
 	if token := form["access_token"]; token != "" {
 		if q.Presented {
 			return q, errTokenTwice
@@ -76,10 +76,10 @@ func accessToken(rq *rest.Request) (token string, proof *jwt.Proof, presented bo
 		return token, nil, true
 	case !strings.EqualFold(scheme, wire.TokenTypeDPoP):
 		return "", nil, false
-	case rq.Proof == nil: // a further attempt keeps the first one's
-		rq.Proof = &jwt.Proof{Request: dpop.Request{Proofs: rq.HTTP.Header[dpop.Header], AccessToken: token}}
+	case stateOf(rq).proof == nil: // a further attempt keeps the first one's
+		stateOf(rq).proof = &jwt.Proof{Request: dpop.Request{Proofs: rq.HTTP.Header[dpop.Header], AccessToken: token}}
 	}
-	return token, rq.Proof, true
+	return token, stateOf(rq).proof, true
 }
 
 // offerNonce gives the client the nonce that the check of its proof has asked for. p may be nil.
@@ -108,7 +108,7 @@ func challenge(rq *rest.Request, access jwt.Access, scope string, proof *jwt.Pro
 		} else if proof == nil {
 			code = "invalid_token"
 		}
-		text += `, error="` + code + `", error_description="` + strings.Map(rest.DescriptionRune, proofError.Error()) + `"`
+		text += `, error="` + code + `", error_description="` + strings.Map(descriptionRune, proofError.Error()) + `"`
 	case access == jwt.Denied:
 		text += `, error="invalid_token"`
 	}
@@ -129,9 +129,17 @@ func dpopChallenge(rq *rest.Request) string {
 	return wire.TokenTypeDPoP + ` realm="` + rq.Vars["issuer"] + `", algs="` + strings.Join(dpop.Algs(), " ") + `"`
 }
 
+// Metric labels for the rejection of an end user's token, whose response has no error code. If a gateway's own token
+// is rejected, the label is the usual error code.
+const (
+	outcomeUnauthorized      wire.Code = "unauthorized"
+	outcomeInsufficientScope wire.Code = "insufficient_scope"
+)
+
 func sendChallenge(rq *rest.Request, status int, text string) {
-	if rq.Outcome = rest.OutcomeUnauthorized; status == http.StatusForbidden {
-		rq.Outcome = rest.OutcomeInsufficientScope
+	rq.Outcome = outcomeUnauthorized
+	if status == http.StatusForbidden {
+		rq.Outcome = outcomeInsufficientScope
 	}
 	h := rq.W.Header()
 	delete(h, "Content-Type") // the response has no body

@@ -1,6 +1,7 @@
 package openapi
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -82,9 +83,8 @@ func requestHeaders(op *operation) (names []string) {
 	}
 	isCached := slices.ContainsFunc(r.Handler.Responses, func(r rest.Response) bool { return r.Status == "304" })
 	add(r.Auth == rest.ByToken && isWrite(op), wire.HeaderIdempotencyKey)
-	add(r.Auth == rest.ByToken || r.Auth == rest.ByClient, wire.HeaderIndex, wire.HeaderConsistency)
+	names = append(names, authDocOf(r).Headers...)
 	add(r.Wrappable(), headerWrapTTL)
-	add(r.Auth == rest.ByGateway || r.Auth == rest.ByAccessToken || r.Operation == "jwt/token", dpop.Header)
 	add(isCached && op.method != http.MethodOptions, headerIfNoneMatch)
 	return names
 }
@@ -147,23 +147,11 @@ func ways(list string) []requirement {
 // securityOf returns the ways in which a route's caller can authenticate, and a sentence about them. It returns nothing
 // for a route that needs a token as usual.
 func securityOf(r *rest.Route) ([]requirement, string) {
-	switch {
-	case r.Operation == "sys/metrics" || r.Auth == rest.Public && strings.HasPrefix(r.Operation, "sys/wrapping/"):
-		return ways("token bearer none"), "" // the handler checks the token itself, and the summary says how
-	case r.Auth == rest.Public:
-		return ways(""), "Needs no token."
-	case r.Auth == rest.ByClient:
-		return ways("token bearer basic"), "Accepts a token, or the credentials of an application."
-	case r.Operation == "jwt/token":
-		return ways("basic none"), ""
-	case r.Auth == rest.ByIssuerClient:
-		return ways("basic token bearer none"), ""
-	case r.Auth == rest.ByAccessToken:
-		return ways("accessToken none"), ""
-	case r.Auth == rest.ByGateway:
-		return ways("token+accessToken"), "The gateway's token must be in `X-Vault-Token`."
-	case r.Auth == rest.ByShares:
-		return ways("token bearer none"), "Needs sudo, or no token at the node itself."
+	doc := authDocOf(r)
+	if doc.Schemes == "" && r.Auth != rest.Public {
+		return nil, doc.Note
 	}
-	return nil, ""
+	return ways(doc.Schemes), doc.Note
 }
+
+func authDocOf(r *rest.Route) *rest.AuthDoc { return cmp.Or(r.AuthDoc, &r.Auth.Doc) }

@@ -56,9 +56,9 @@ func entriesOf(t *tag) (entries [][]*operation) {
 	return entries
 }
 
-// sameOperation reports whether two routes do the same. The auth methods jwt and oidc differ only in their names.
+// sameOperation reports whether two routes do the same.
 func sameOperation(a, b *rest.Route) bool {
-	return a.Operation == strings.Replace(b.Operation, "auth/oidc/", "auth/jwt/", 1)
+	return a.Operation == cmp.Or(b.DocumentedWith, b.Operation)
 }
 
 // page is a page of the reference while it is printed.

@@ -29,17 +29,20 @@ type form struct {
 
 func (b *builder) addSharedResponses() {
 	b.schemas["Envelope"] = b.whole(reflect.TypeFor[wire.Envelope[any]](), inResponse)
-	failure := func(body reflect.Type) *response {
-		return &response{Description: errorText, Headers: sharedHeaders(wire.HeaderRetryAfter),
-			Content: map[string]media{mediaJSON: {b.schemaOf(body, inResponse)}}}
-	}
 	b.doc.Components.Responses = map[string]*response{
-		"Error":            failure(reflect.TypeFor[wire.ErrorBody]()),
-		"OAuthError":       failure(reflect.TypeFor[rest.OAuthError]()),
+		"Error":            b.errorResponse(reflect.TypeFor[wire.ErrorBody]()),
 		"ErrorWithoutBody": {Description: "An error.", Headers: sharedHeaders(wire.HeaderRetryAfter)},
 		"NoContent":        {Description: "Success.", Headers: successHeaders(true)},
 		"Warnings": {Description: "Success, with warnings.", Headers: successHeaders(true),
 			Content: map[string]media{mediaJSON: {inEnvelope("data", &schema{Type: "null"})}}},
+	}
+}
+
+func (b *builder) errorResponse(body reflect.Type) *response {
+	return &response{
+		Description: errorText,
+		Headers:     sharedHeaders(wire.HeaderRetryAfter),
+		Content:     map[string]media{mediaJSON: {b.schemaOf(body, inResponse)}},
 	}
 }
 
@@ -83,9 +86,9 @@ func (b *builder) addResponses(op *operation) {
 		op.forms = []form{{status: "204"}}
 	}
 	failure := "Error"
-	if r.Auth == rest.ByClient || r.Auth == rest.ByIssuerClient || r.Auth == rest.ByAccessToken ||
-		r.Operation == "jwt/preflight" {
-		failure = "OAuthError"
+	if r.Errors != nil {
+		failure = r.Errors.Body.Name()
+		b.doc.Components.Responses[failure] = b.errorResponse(r.Errors.Body)
 	}
 	op.Responses = map[string]*response{"default": {Ref: responsePrefix + failure}}
 	if op.method == http.MethodHead {
@@ -135,7 +138,7 @@ func (b *builder) responseAt(op *operation, status string, failure *response) *r
 	if len(out.Content) == 0 {
 		out.Content = nil
 	}
-	if op.route.Auth == rest.ByGateway {
+	if op.route.Auth.EndUserResponse {
 		out.Headers = nil
 	}
 	out.Description = cmp.Or(out.Description, "Success.")
@@ -155,9 +158,10 @@ func (b *builder) withEffect(op *operation, data *schema) *schema {
 	return &schema{AllOf: []*schema{data, {Ref: schemaPrefix + "Effect"}}}
 }
 
-// isWrite reports whether the operation may change the replicated state.
+// isWrite reports whether the operation has the headers and fields of a write.
 func isWrite(op *operation) bool {
-	return (op.method == http.MethodPost || op.method == http.MethodDelete) && op.route.Timeout != rest.QuickTimeout
+	writingMethod := op.method == http.MethodPost || op.method == http.MethodDelete
+	return writingMethod && op.route.HandledAsWrite()
 }
 
 // inEnvelope describes Vault's envelope, in which the named field has the schema s.

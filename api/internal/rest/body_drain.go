@@ -11,11 +11,11 @@ import (
 func (rq *Request) beforeBody() error {
 	switch {
 	case rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody:
-		if rq.Route.Timeout > QuickTimeout {
+		if rq.Route.HandledAsWrite() {
 			rq.ClearReadDeadline()
 		}
 	case rq.Route.Body == NoBody: // the route ignores the body, but net/http still reads it, so keep the read deadline
-	case rq.Call != nil && rq.held == nil:
+	case rq.Call != nil && rq.keptBody == nil:
 		return rq.Server.KMS.Core.CheckPath(rq.Call, rq.Route.Operation)
 	}
 	return nil

@@ -26,8 +26,8 @@ var (
 	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
 )
 
-// byteOrderMark may precede a body.
-const byteOrderMark = "\ufeff"
+// ByteOrderMark may precede a body.
+const ByteOrderMark = "\ufeff"
 
 // Decoder options. Vault-compatible paths accept unknown and duplicate fields, because Vault
 // clients and their proxies send them. Signet's own paths refuse both. Field names are always
@@ -42,6 +42,11 @@ var (
 // on Signet's own paths, which makes an unknown field an error. On Vault-compatible paths, unknown
 // fields are listed in the returned warning. Errors and warnings name fields, but never quote a value.
 func DecodeJSON(body []byte, into any, own bool) (warning string, err error) {
+	return decodeJSON(body, into, own, nil)
+}
+
+// decodeJSON is DecodeJSON with a route's ResetValues.
+func decodeJSON(body []byte, into any, own bool, resetValues map[string]any) (warning string, err error) {
 	body = TrimJSON(body)
 	if len(body) == 0 || string(body) == "null" {
 		return "", nil
@@ -66,7 +71,7 @@ func DecodeJSON(body []byte, into any, own bool) (warning string, err error) {
 	if err != nil {
 		return "", inField(badBody(err, body), err, reflect.TypeOf(into))
 	}
-	resetEmptySettings(body, into)
+	resetEmptySettings(body, into, resetValues)
 	cleanCredentials(into)
 	return warning, nil
 }
@@ -84,7 +89,7 @@ func unmarshal(body []byte, into any, options json.Options, own bool) error {
 
 // TrimJSON removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
 func TrimJSON(body []byte) []byte {
-	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(byteOrderMark)))
+	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(ByteOrderMark)))
 }
 
 // notObject returns the error for a body that does not start with "{".

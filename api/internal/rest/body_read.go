@@ -82,7 +82,7 @@ func (rq *Request) readBody(from *budget) (*body, error) {
 			err = rq.Route.tooLarge()
 		case err == io.EOF:
 			rq.bodyRead = true
-			if rq.Route.Timeout > QuickTimeout || len(b.buf) > tiny {
+			if rq.Route.HandledAsWrite() || len(b.buf) > tiny {
 				rq.ClearReadDeadline()
 			}
 			return b, nil
@@ -189,16 +189,16 @@ func (rq *Request) extendDeadlines() {
 // body reads the request body. If the server is retrying the request, it returns the body that the
 // first attempt read.
 func (rq *Request) body(from *budget) (*body, error) {
-	if rq.held != nil {
-		return rq.held, nil
+	if rq.keptBody != nil {
+		return rq.keptBody, nil
 	}
 	b, err := rq.readBody(from)
 	if err != nil {
 		return nil, err
 	}
 	b.counted = false // bodies are pooled
-	if rq.Route.Timeout != QuickTimeout || rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest {
-		rq.held = b
+	if rq.Route.HandledAsWrite() || rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest {
+		rq.keptBody = b
 	}
 	if rq.Call != nil { // authenticate again: the caller's token may have become invalid while the body was arriving
 		if err := rq.Server.KMS.Core.Reauthenticate(rq.Call); err != nil {
@@ -211,19 +211,41 @@ func (rq *Request) body(from *budget) (*body, error) {
 
 // releaseBody frees a decoded body, unless it is retained for a retry.
 func (rq *Request) releaseBody(b *body) {
-	if b != rq.held {
+	if b != rq.keptBody {
 		b.drop()
 	}
 }
 
-// tooLarge returns the error for a body over the route's limit, with the way out if transit has one.
+// tooLarge returns the error for a body over the route's limit.
 func (r *Route) tooLarge() error {
-	switch err := bodyTooLarge(r.Body); r.Operation {
-	case "transit/encrypt":
-		return fmt.Errorf("%w; encrypt larger data yourself, with a data key from datakey/plaintext/NAME", err)
-	case "transit/sign", "transit/verify":
-		return fmt.Errorf("%w; send the hash of a larger input, with prehashed=true", err)
-	default:
+	if r.TooLargeAdvice == "" {
+		return bodyTooLarge(r.Body)
+	}
+	return fmt.Errorf("%w; %s", bodyTooLarge(r.Body), r.TooLargeAdvice)
+}
+
+// ReadBody passes the body of an authenticated request to parse, for a [Direct] handler. parse must not keep the slice.
+func (rq *Request) ReadBody(parse func(body []byte) error) error {
+	b, err := rq.body(rq.Server.bodies)
+	if err != nil {
 		return err
 	}
+	defer rq.releaseBody(b)
+
+	if err := rq.idempotent(b.buf); err != nil {
+		return err
+	}
+	return parse(b.buf)
+}
+
+// ReadPublicBody is like ReadBody, for a body that may contain the caller's credentials. It uses the memory for
+// unauthenticated requests, and ignores Idempotency-Key.
+func (rq *Request) ReadPublicBody(parse func(body []byte) error) error {
+	b, err := rq.body(rq.Server.publicBodies)
+	if err != nil {
+		return err
+	}
+	defer rq.releaseBody(b)
+
+	return parse(b.buf)
 }

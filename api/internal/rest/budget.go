@@ -179,9 +179,9 @@ func (rq *Request) Reserve(n int64) error {
 // start. It also frees a body that was kept for retries. Call it when only the response is left to
 // send.
 func (rq *Request) doneWorking() {
-	if rq.held != nil {
-		rq.held.drop()
-		rq.held = nil
+	if rq.keptBody != nil {
+		rq.keptBody.drop()
+		rq.keptBody = nil
 	}
 	if rq.bypass != 0 {
 		rq.Server.bypass.release(rq.bypass, rq.by)

@@ -195,7 +195,7 @@ func TestLargeRequestUsesWorkLimiter(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	for size, units := range map[int]int{smallBody: 0, smallBody + 1: 5} {
-		rq := &Request{Server: s, HTTP: httptest.NewRequest("POST", "/", nil), Route: &Route{Timeout: QuickTimeout}, Call: new(kms.Call)}
+		rq := &Request{Server: s, HTTP: httptest.NewRequest("POST", "/", nil), Route: &Route{Auth: ByToken, Timeout: QuickTimeout}, Call: new(kms.Call)}
 		if err := rq.retainMemory(&body{buf: make([]byte, size), reserved: 1, from: &s.bodies.large}); err != nil || rq.units != units {
 			t.Errorf("a body of %d bytes takes %d work units, want %d; %v", size, rq.units, units, err)
 		}

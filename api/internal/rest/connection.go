@@ -13,12 +13,12 @@ import (
 // Connection is what the listener knows of a connection. Its exported fields must not change once a request has been read.
 type Connection struct {
 	// HealthOnly marks a connection that exceeds the connection limit. It serves one request, which must
-	// be for sys/health or sys/seal-status.
+	// be a health check.
 	HealthOnly bool
 	// Proxied marks a connection that began with a PROXY header, or whose peer is listed as sending one.
 	Proxied bool
 
-	pinnedAt atomic.Pointer[time.Time] // when the connection last carried a node-specific request, or nil
+	pinnedAt atomic.Pointer[time.Time] // when the connection last carried a node-local request, or nil
 }
 
 type connectionKey struct{}
@@ -45,26 +45,15 @@ func (rq *Request) checkHealthOnly() error {
 		return nil
 	}
 	rq.W.Header().Set("Connection", "close")
-	if rq.Origin.Path == "sys/health" || rq.Origin.Path == "sys/seal-status" {
+	if rq.pathRule != nil && rq.pathRule.HealthCheck {
 		return nil
 	}
 	return errTooManyConnections
 }
 
-// nodeSpecific reports whether the route acts on the node that receives the request. The retry or the next step of such
-// a request must reach the same node: for example, shares that are spread over two nodes unseal neither.
-func (r *Route) nodeSpecific() bool {
-	switch r.Operation {
-	case "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", "sys/migrate-seal", "sys/audit-rotate",
-		"sys/storage/raft/join", "sys/rekey/result":
-		return true
-	}
-	return r.Auth == ByShares
-}
-
-// pinConnection makes releaseClient leave the connection open after a node-specific request.
+// pinConnection makes releaseClient leave the connection open after a node-local request.
 func (rq *Request) pinConnection() {
-	if rq.Route.nodeSpecific() {
+	if rq.Route.NodeLocal {
 		now := time.Now()
 		connectionOf(rq.HTTP).pinnedAt.Store(&now)
 	}

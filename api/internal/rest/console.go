@@ -33,9 +33,9 @@ func SplitSessionToken(w http.ResponseWriter, r *http.Request, token, clusterID 
 	return name + "." + base64.RawURLEncoding.EncodeToString(mask)
 }
 
-// sessionTokenOf returns the token of a request's halves. It returns "" if one is missing or malformed, or if
+// SessionTokenOf returns the token of a request's halves. It returns "" if one is missing or malformed, or if
 // the browser says that another origin sent the request.
-func sessionTokenOf(r *http.Request) string {
+func SessionTokenOf(r *http.Request) string {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "same-origin" {
 		return ""
 	}

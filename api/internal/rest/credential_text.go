@@ -83,7 +83,7 @@ func CredentialToRevoke(text string) string {
 	if found := generatedCredential.FindAllString(savedtext.Plain(text), 2); len(found) == 1 {
 		return found[0]
 	}
-	return strings.TrimPrefix(text, byteOrderMark)
+	return strings.TrimPrefix(text, ByteOrderMark)
 }
 
 // IsBareToken reports whether text has only the characters of a token, or is too long to search.

@@ -46,7 +46,7 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	if text, err = rewrite(text); err != nil {
 		return err
 	}
-	warning, err := DecodeJSON(text, in, !rq.Route.Vault)
+	warning, err := decodeJSON(text, in, !rq.Route.Vault, rq.Route.ResetValues)
 	err = listKnownFields(err, text, in)
 	if warning != "" {
 		rq.Warnings().Warn(warning)
@@ -65,7 +65,7 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 // body that identify the request. PUT counts as POST.
 func (rq *Request) idempotent(body []byte) error {
 	keys := rq.HTTP.Header[wire.HeaderIdempotencyKey]
-	if len(keys) == 0 || rq.Call == nil || rq.Route.Auth == ByShares { // a ceremony counts each share once anyway
+	if len(keys) == 0 || rq.Call == nil || rq.Route.IgnoresIdempotencyKey {
 		return nil
 	}
 	if len(keys) > 1 {
@@ -78,8 +78,8 @@ func (rq *Request) idempotent(body []byte) error {
 	if rq.MustWrap {
 		method += " wrapped" // so that repeating the request without the header does not return the bare result
 	}
-	if rq.Route.Operation == "sys/wrapping/wrap" {
-		body = nil // the state would keep a hash of the secret, against which guesses could be tested; a repeat is refused either way
+	if rq.Route.SecretBody {
+		body = nil
 	}
 	return rq.Call.Idempotent(keys[0], []byte(method), []byte(rq.Origin.Path), []byte(rq.HTTP.URL.RawQuery), body)
 }

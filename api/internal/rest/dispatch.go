@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -26,8 +25,7 @@ func (s *Server) run(rq *Request, observe observeFunc) {
 		if !returned && rq.Outcome == "" { // the handler panicked
 			rq.Outcome = wire.Internal
 		}
-		lists := rq.Origin.Method == MethodList || strings.HasSuffix(rq.Route.Operation, "/list")
-		if lists && rq.Outcome == wire.NotFound && (err == nil || err == errs.NotFound) { // an empty page or list
+		if rq.Route.Lists && rq.Outcome == wire.NotFound && (err == nil || err == errs.NotFound) { // an empty page or list
 			rq.Outcome = ""
 		}
 		observe(time.Since(start), rq.Outcome)
@@ -57,10 +55,9 @@ func (s *Server) run(rq *Request, observe observeFunc) {
 const maxRetries = 8
 
 // parseConsistency reads the headers that specify how up to date this node must be to serve the
-// request. It ignores them on jwt/authorize and UserInfo, where the headers are those of an untrusted
-// end user.
+// request. It ignores them if they come from an untrusted end user.
 func (rq *Request) parseConsistency() error {
-	if rq.Route.Auth == ByGateway || rq.Route.Auth == ByAccessToken {
+	if rq.Route.Auth.EndUserHeaders {
 		return nil
 	}
 	if given := rq.HTTP.Header[wire.HeaderConsistency]; given != nil {
@@ -89,7 +86,7 @@ func (rq *Request) parseConsistency() error {
 func (s *Server) attempt(rq *Request) error {
 	*rq.Warnings() = errs.Warnings{} // discard those of an earlier attempt
 	previous := rq.Call              // identifies the caller if this is a retry that cannot start
-	err := s.authenticate(rq)
+	err := rq.authenticate()
 	if err == nil {
 		err = checkWrapping(rq)
 	}
@@ -109,22 +106,3 @@ func (s *Server) attempt(rq *Request) error {
 // WithoutRecord exempts a read of public data from the record of its failure. The audit log only counts
 // such requests, because verifiers and browsers repeat them constantly.
 func (rq *Request) WithoutRecord() { rq.recorded.Store(true) }
-
-// Begin starts the request's kms.Call once this node is as up to date as the request's consistency headers
-// require. If deferAudit is true, the call starts even while the audit log is unwritable.
-// Only the handler of a public route needs to call it.
-func (rq *Request) Begin(deferAudit bool) error {
-	d := rq.consistency
-	d.DeferAudit, d.Previous = deferAudit, rq.Call
-	ctx := rq.HTTP.Context()
-	if d.Latest || d.Index > 0 { // BeginAt may wait for the node to catch up, so it needs a timeout
-		ctx = rq.Context()
-	}
-	call, err := rq.Server.KMS.Core.BeginAt(ctx, rq.Origin, d)
-	if err == nil {
-		call.Warnings = *rq.Warnings()
-		call.Client = rq.HTTP.Context()
-	}
-	rq.Call = call
-	return err
-}

@@ -1,24 +1,12 @@
 package rest
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
-
-// repeatsData reports whether Vault repeats the data fields at the top level for this path.
-func repeatsData(pattern string) bool {
-	rest, _ := strings.CutPrefix(pattern, "sys/")
-	first, _, _ := strings.Cut(rest, "/")
-	return rest != pattern && slices.Contains([]string{
-		"policy", "mounts", "remount", "auth", "audit", "key-status", "capabilities", "capabilities-self", "capabilities-accessor",
-	}, first)
-}
 
 // envelope returns an envelope without data. It has the warnings of the given severities, or else all warnings.
 func (rq *Request) envelope(severities ...errs.Severity) *wire.Envelope[any] {
@@ -33,7 +21,7 @@ func (rq *Request) envelope(severities ...errs.Severity) *wire.Envelope[any] {
 func (rq *Request) enveloped(out any) any {
 	e := rq.envelope()
 	e.Data = rq.withEffect(out)
-	if !rq.Route.Vault || !repeatsData(rq.Route.Path) {
+	if !rq.Route.DataAtTopLevel {
 		return e
 	}
 	both := map[string]jsontext.Value{}

@@ -55,6 +55,7 @@ func describeInFull(err error) (status int, code wire.Code, texts []string) {
 		return http.StatusInternalServerError, wire.Internal, []string{errInternalMsg}
 	}
 	status, code = known.Status(), wire.Code(known.Code())
+	_, isVerbatim := errors.AsType[verbatimError](err)
 	var advised interface{ Advice() string }
 	switch {
 	case errors.As(err, &advised):
@@ -63,7 +64,7 @@ func describeInFull(err error) (status int, code wire.Code, texts []string) {
 		return status, code, []string{} // Vault clients read an empty list of errors as "not found"
 	case code == wire.TokenNotFound && strings.HasPrefix(err.Error(), errs.TokenNotFound.Error()):
 		return http.StatusForbidden, code, []string{err.Error()} // Vault's auth/token/lookup returns 403 for an unknown token
-	case errors.Is(err, errCeremonyNeedsToken), errors.Is(err, errCeremonyAlwaysNeedsToken):
+	case isVerbatim:
 		return status, code, []string{err.Error()}
 	case code == wire.InvalidToken:
 		return status, code, withMistake(err, known, "permission denied", "invalid token")
@@ -72,6 +73,13 @@ func describeInFull(err error) (status int, code wire.Code, texts []string) {
 	}
 	return status, code, []string{err.Error()}
 }
+
+// Verbatim makes an authentication error keep its own message, which Vault's fixed messages would otherwise replace.
+func Verbatim(err error) error { return verbatimError{err} }
+
+type verbatimError struct{ error }
+
+func (e verbatimError) Unwrap() error { return e.error }
 
 // withMistake returns Vault's texts for a refused credential, which clients compare, and then what err says
 // about the credential's form.
@@ -82,8 +90,8 @@ func withMistake(err error, known *errs.Error, texts ...string) []string {
 	return texts
 }
 
-// retryAfter returns the Retry-After header value in seconds, or "" to omit the header.
-func retryAfter(status int, code wire.Code, err error) string {
+// RetryAfter returns the Retry-After header value in seconds, or "" to omit the header.
+func RetryAfter(status int, code wire.Code, err error) string {
 	limited := (*errs.Limited)(nil)
 	switch {
 	case errors.As(err, &limited):
@@ -103,13 +111,14 @@ func (rq *Request) fail(err error) {
 	if code == wire.Internal {
 		rq.Server.Log.Error("a request failed", "request_id", rq.Origin.RequestID, "error", err)
 	}
-	if after := retryAfter(status, code, err); after != "" {
+	if after := RetryAfter(status, code, err); after != "" {
 		rq.W.Header().Set(wire.HeaderRetryAfter, after)
 	}
 	rq.releaseClient(status, code)
 	rq.AbandonBody()
-	if rq.OAuth != nil || rq.Route != nil && rq.Route.Auth == ByClient {
-		rq.failOAuth(status, code, texts)
+
+	if rq.errorFormat != nil {
+		rq.errorFormat.Send(rq, status, code, texts)
 		return
 	}
 	rq.WriteJSON(status, wire.ErrorBody{
@@ -118,7 +127,7 @@ func (rq *Request) fail(err error) {
 	})
 }
 
-// ItemError converts a batch item's error with describeError.
+// ItemError converts a batch item's error with [DescribeError].
 func ItemError(err error) wire.ItemError {
 	if err == nil {
 		return wire.ItemError{}

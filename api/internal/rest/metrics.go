@@ -1,10 +1,7 @@
 package rest
 
 import (
-	"cmp"
 	"net/http"
-	"reflect"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,23 +14,15 @@ import (
 // unrouted is the operation label for requests refused before routing.
 const unrouted = "unrouted"
 
-// Metric labels for failures whose responses carry no error code. "unauthorized" and
-// "insufficient_scope" mean that the jwt/authorize route rejected an end user's JWT. If that route
-// rejects the gateway's own token instead, the label is the usual error code.
-const (
-	outcomeAborted           wire.Code = "aborted"
-	OutcomeUnauthorized      wire.Code = "unauthorized"
-	OutcomeInsufficientScope wire.Code = "insufficient_scope"
-)
+// outcomeAborted is the metric label for a response that was cut off, and so has no error code.
+const outcomeAborted wire.Code = "aborted"
 
 // metrics holds the server's sets of metrics: the full one for an unsealed node, and a small one
 // that a sealed node serves without authentication.
 type metrics struct {
 	requests  *prometheus.CounterVec
 	durations *prometheus.HistogramVec
-	open      http.Handler
-	current   http.Handler // open without the legacy names, which promtool rejects
-	sealed    http.Handler
+	sets      [AllMetrics + 1]http.Handler // by MetricSet
 }
 
 func newMetrics(cfg Config) *metrics {
@@ -65,9 +54,9 @@ func newMetrics(cfg Config) *metrics {
 	}
 	legacy := prometheus.NewRegistry()
 	legacy.MustRegister(cfg.Service.Sys.LegacyCollector())
-	m.open = promhttp.HandlerFor(prometheus.Gatherers{open, legacy}, promhttp.HandlerOpts{})
-	m.current = promhttp.HandlerFor(open, promhttp.HandlerOpts{})
-	m.sealed = promhttp.HandlerFor(sealed, promhttp.HandlerOpts{})
+	m.sets[AllMetrics] = promhttp.HandlerFor(prometheus.Gatherers{open, legacy}, promhttp.HandlerOpts{})
+	m.sets[CurrentMetrics] = promhttp.HandlerFor(open, promhttp.HandlerOpts{})
+	m.sets[SealedMetrics] = promhttp.HandlerFor(sealed, promhttp.HandlerOpts{})
 	return m
 }
 
@@ -88,62 +77,20 @@ func (m *metrics) observer(operation string) observeFunc {
 	}
 }
 
-type metricsQuery struct {
-	Legacy Param `json:"legacy" type:"boolean" default:"true"`  // Include the metrics under their legacy names.
-	Format Param `json:"format" enum:"prometheus" api:"compat"` // The format, of which there is only one.
-}
+// MetricSet selects the metrics of a response.
+type MetricSet int
 
-// MetricsHandler serves the Prometheus metrics. Unless PublicMetrics is set, the caller needs the
-// read capability on sys/metrics. A sealed node cannot check tokens, so it serves a reduced set to
-// anyone.
-func MetricsHandler() Handler {
-	return Direct(serveMetrics, RawResponse("text/plain")).WithQuery(reflect.TypeFor[metricsQuery]())
-}
+const (
+	SealedMetrics  MetricSet = iota // the few that anyone may read
+	CurrentMetrics                  // all but the legacy names, which promtool rejects
+	AllMetrics
+)
 
-func serveMetrics(rq *Request) error {
-	q := QueryOf[metricsQuery](rq)
-	legacy := q.Legacy.Bool()
-	if slices.Contains(rq.query(), parameter{name: "format", value: "prometheus"}) {
-		q.Format.Text()
-	}
-	m := rq.Server.metrics
-	if rq.Server.KMS.Sealing.Sealed() {
-		rq.Server.KMS.Core.Count("sys/metrics")
-		rq.serveText(m.sealed)
-		return nil
-	}
-	if rq.Server.Config.PublicMetrics {
-		rq.Server.KMS.Core.Count("sys/metrics")
-	} else if err := rq.mayReadMetrics(); err != nil {
-		return err
-	}
-	if legacy.Or(true) {
-		rq.serveText(m.open)
-	} else {
-		rq.serveText(m.current)
-	}
-	return nil
-}
-
-func (rq *Request) mayReadMetrics() error {
-	rq.Origin.Path = "sys/metrics"
-	err := rq.Begin(true)
-	if err == nil {
-		err = rq.Server.KMS.Core.Authenticate(rq.Call, cmp.Or(TokenOf(rq.HTTP), sessionTokenOf(rq.HTTP)))
-	}
-	if err == nil {
-		err = rq.Server.KMS.Core.LimitToken(rq.Call)
-	}
-	if err == nil {
-		err = rq.Server.KMS.Sys.MayReadMetrics(rq.Call)
-	}
-	return err
-}
-
-func (rq *Request) serveText(h http.Handler) {
+// SendMetrics responds with a set of metrics, in the Prometheus text format.
+func (rq *Request) SendMetrics(set MetricSet) {
 	rq.W.Header().Del("Content-Type")
 	if warning := rq.unreadParameters(); warning != "" {
 		rq.W.Header().Add(wire.HeaderWarning, warning)
 	}
-	h.ServeHTTP(rq.W, rq.HTTP)
+	rq.Server.metrics.sets[set].ServeHTTP(rq.W, rq.HTTP)
 }

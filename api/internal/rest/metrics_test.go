@@ -20,7 +20,7 @@ import (
 func wantMetric(t *testing.T, s *Server, line string) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	s.metrics.open.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	s.metrics.sets[AllMetrics].ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	if !strings.Contains(w.Body.String(), "\n"+line+"\n") {
 		t.Errorf("the metrics lack %s", line)
 	}
@@ -53,7 +53,7 @@ func TestRefusalMetrics(t *testing.T) {
 		r.Header.Set("Authorization", "Bearer "+bearer)
 		s.ServeHTTP(httptest.NewRecorder(), r)
 	}
-	wantCounted(t, s, "jwt/authorize", OutcomeUnauthorized, OutcomeInsufficientScope)
+	wantCounted(t, s, "jwt/authorize", "unauthorized", "insufficient_scope")
 
 	do(s, "LIST", "/v1/jwt/issuers?limit=many", rootToken, "")
 	wantCounted(t, s, "jwt/issuers/list", wire.BadRequest)

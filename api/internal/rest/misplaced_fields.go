@@ -39,7 +39,7 @@ func (rq *Request) warnOfQuery(in any) {
 // clients send. The warning is minor, so that the status stays 204.
 func (rq *Request) warnOfBody() {
 	writes := rq.HTTP.Method == http.MethodPost || rq.HTTP.Method == http.MethodPut
-	if writes && rq.Call != nil && rq.Route.Body == NoBody && rq.Route.Timeout != StreamTimeout && rq.HTTP.ContentLength > int64(len("null\r\n")) {
+	if writes && rq.Call != nil && rq.Route.Body == NoBody && !rq.Route.Streams && rq.HTTP.ContentLength > int64(len("null\r\n")) {
 		rq.Call.WarnMinor("Endpoint ignored the body: it takes no parameters")
 	}
 }

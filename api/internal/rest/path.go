@@ -1,50 +1,199 @@
 package rest
 
 import (
+	"cmp"
 	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
 )
 
-// canonical returns the form of the path that routing, policy and the audit log use. It removes
-// duplicate and trailing slashes, and reports false for any other non-canonical spelling. The
-// server never redirects to the canonical path, because clients drop the token or the body on a
-// redirect.
-func canonical(r *http.Request) (string, bool) {
-	p := r.URL.Path
-	// net/url sets RawPath only if the path has unnecessary escapes or an escaped slash, so such a
-	// path is not canonical.
-	if r.URL.RawPath != "" || p == "" || p[0] != '/' {
+// normalize rejects requests that no route accepts, and sets the canonical path and the logical method.
+func (s *Server) normalize(rq *Request) error {
+	r := rq.HTTP
+	if !s.acceptsHost(r.Host) {
+		return errHost
+	}
+	if err := s.router.setPath(rq); err != nil {
+		return err
+	}
+	if ns := r.Header.Get(wire.HeaderNamespace); ns != "" && ns != "root" && ns != "root/" {
+		return errNamespace
+	}
+	if err := parseWrapTTL(rq); err != nil {
+		return err
+	}
+
+	mayList := r.Method == http.MethodGet || r.Method == MethodList
+	if rq.GatewaySuffix {
+		rq.Origin.Method = http.MethodPost // the gateway copied the method and the query from its end user
+	} else if mayList && (Param{rq, "list"}).Bool().Value {
+		rq.Origin.Method = MethodList
+	}
+	return nil
+}
+
+// acceptsHost protects a development node from DNS rebinding, in which a web page reaches the node through a name that
+// resolves to loopback. The page could guess that node's root token, and so pass the policy check of invariant 2.
+func (s *Server) acceptsHost(host string) bool {
+	return !s.Config.LoopbackOnly || loopbackHost(host)
+}
+
+// setPath gives the request the one spelling of its path that routing, policies, and the audit log all see. Another
+// spelling could otherwise get around a rule that denies it (invariant 2: nothing happens without a policy check).
+func (t *router) setPath(rq *Request) error {
+	u := rq.HTTP.URL
+	hadSuffix, err := t.cutGatewaySuffix(u)
+	if err != nil {
+		return err
+	}
+
+	path, ok := canonical(u)
+	if !ok {
+		return errBadPath
+	}
+	if path != u.Path && t.gatewayPrefix(path) != "" {
+		return errBadPath // an extra slash changes the meaning of a gateway's request
+	}
+
+	u.Path = path
+	rq.GatewaySuffix = hadSuffix
+	rq.Origin.Path = strings.TrimPrefix(path, "/v1/")
+	if route, variable := t.routeWithRule(path); route != nil {
+		rq.applyPathRule(route, variable)
+	}
+	return nil
+}
+
+// canonical removes duplicate and trailing slashes, and reports false for any other non-canonical spelling. The server
+// never redirects to the canonical path, because clients drop the token or the body on a redirect.
+func canonical(u *url.URL) (string, bool) {
+	// net/url sets RawPath only if the path has unnecessary escapes or an escaped slash.
+	if u.RawPath != "" || !strings.HasPrefix(u.Path, "/") {
 		return "", false
 	}
-	if isPlainPath(p) {
-		return p, true
+	if isPlainPath(u.Path) {
+		return u.Path, true
 	}
+	if hasUnsafeSegment(u.Path) {
+		return "", false
+	}
+
 	var b strings.Builder
-	for seg := range strings.SplitSeq(p, "/") {
-		switch seg {
-		case "":
+	for segment := range strings.SplitSeq(u.Path, "/") {
+		if segment != "" {
+			b.WriteByte('/')
+			b.WriteString(segment)
+		}
+	}
+	return cmp.Or(b.String(), "/"), true
+}
+
+// hasUnsafeSegment reports whether a decoded path has a dot segment, a backslash, or a control character. A proxy might
+// resolve such a path to another endpoint.
+func hasUnsafeSegment(path string) bool {
+	for segment := range strings.SplitSeq(path, "/") {
+		if segment == "." || segment == ".." {
+			return true
+		}
+	}
+	return strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' })
+}
+
+// cutGatewaySuffix removes the end user's path, which some gateways append to a path that has PathRule.TakesSuffix, and
+// reports whether there was one. Nothing reads the suffix, so it needn't be canonical, but it must not be a traversal.
+func (t *router) cutGatewaySuffix(u *url.URL) (bool, error) {
+	prefix := t.gatewayPrefix(u.Path)
+	if prefix == "" {
+		return false, nil
+	}
+	below, plainPrefix := strings.CutPrefix(u.EscapedPath(), prefix)
+	name, suffix, hasSuffix := strings.Cut(below, "/")
+	if !plainPrefix || !hasSuffix || !mountpath.ValidName(name) {
+		return false, nil
+	}
+
+	end := len(prefix) + len(name) // the same in the escaped and decoded paths, since nothing before it is escaped
+	hasEscapedSlash := strings.Contains(strings.ToLower(suffix), "%2f")
+	if hasEscapedSlash || hasUnsafeSegment(u.Path[end:]) {
+		return false, errBadPath
+	}
+
+	u.Path = u.Path[:end]
+	u.RawPath = ""
+	return true, nil
+}
+
+// ruledPath is the path of a route that has a [PathRule]. It is cheap enough to match before any rate limit applies.
+type ruledPath struct {
+	route          *Route
+	prefix, suffix string // the text before and after the variable
+	hasVariable    bool
+}
+
+func newRuledPath(r *Route) ruledPath {
+	prefix, rest, hasVariable := strings.Cut(r.FullPath(), "{")
+	_, suffix, _ := strings.Cut(rest, "}")
+	if strings.Contains(suffix, "{") {
+		panic("api: BeforeRouting allows only one variable in " + r.Path)
+	}
+	return ruledPath{route: r, prefix: prefix, suffix: suffix, hasVariable: hasVariable}
+}
+
+// routeWithRule returns the route whose [PathRule] applies to a canonical path, or nil, and the variable's value.
+func (t *router) routeWithRule(path string) (*Route, string) {
+	for _, p := range t.ruledPaths {
+		rest, ok := strings.CutPrefix(path, p.prefix)
+		if !ok {
 			continue
-		case ".", "..":
-			return "", false
 		}
-		for i := range len(seg) {
-			if seg[i] < 0x20 || seg[i] == 0x7f || seg[i] == '\\' {
-				return "", false
-			}
+
+		value := ""
+		if p.hasVariable {
+			value, _, _ = strings.Cut(rest, "/")
 		}
-		b.WriteByte('/')
-		b.WriteString(seg)
+		if rest[len(value):] == p.suffix {
+			return p.route, value
+		}
 	}
-	if b.Len() == 0 {
-		return "/", true
+	return nil, ""
+}
+
+// gatewayPrefix returns the text before the variable if path begins like a route that takes a suffix, and otherwise "".
+func (t *router) gatewayPrefix(path string) string {
+	for _, p := range t.ruledPaths {
+		if p.route.BeforeRouting.TakesSuffix && strings.HasPrefix(path, p.prefix) {
+			return p.prefix
+		}
 	}
-	return b.String(), true
+	return ""
+}
+
+func (rq *Request) applyPathRule(route *Route, variable string) {
+	rule := route.BeforeRouting
+	rq.pathRule = rule
+	rq.errorFormat = route.Errors
+
+	rq.HTTP.URL.Path = rule.respell(rq.HTTP.URL.Path)
+	rq.Origin.Path = strings.TrimPrefix(rq.HTTP.URL.Path, "/v1/")
+	if rule.PolicyPrefix != "" {
+		rq.Origin.Path = rule.PolicyPrefix + variable
+	}
+	if rule.Prepare != nil {
+		rule.Prepare(rq)
+	}
+}
+
+// respell applies Respell, if it is set, to a full path.
+func (rule *PathRule) respell(path string) string {
+	if rule.Respell == nil {
+		return path
+	}
+	return "/v1/" + rule.Respell(strings.TrimPrefix(path, "/v1/"))
 }
 
 // isPlainPath is the fast path of canonical. It reports whether every segment is non-empty, uses
@@ -64,48 +213,7 @@ func isPlainPath(p string) bool {
 	return true
 }
 
-// normalize rejects requests that no route accepts, and sets the canonical path and the logical
-// method. GET with ?list=true becomes LIST.
-func (s *Server) normalize(rq *Request) error {
-	r := rq.HTTP
-	if s.Config.LoopbackOnly && !loopbackHost(r.Host) {
-		// Prevent DNS rebinding: a web page can make the operator's browser send requests here
-		// through a name that resolves to loopback.
-		return errHost
-	}
-	gatewaySuffix, ok := cutGatewayPath(r)
-	if !ok {
-		return errBadPath
-	}
-	path, ok := canonical(r)
-	if !ok || strings.HasPrefix(path, gatewayPath) && path != r.URL.Path {
-		return errBadPath // jwt/authorize paths must already be canonical: an extra slash changes their meaning
-	}
-	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
-		if spelled := auth.PolicyPath(below); spelled != below {
-			path = "/v1/" + spelled
-		}
-	}
-	r.URL.Path = path
-	rq.Origin.Path = strings.TrimPrefix(path, "/v1/")
-	rq.enterIssuerEndpoint(path)
-	if ns := r.Header.Get(wire.HeaderNamespace); ns != "" && ns != "root" && ns != "root/" {
-		return errNamespace
-	}
-	if err := parseWrapTTL(rq); err != nil {
-		return err
-	}
-	if gatewaySuffix {
-		// The gateway copied the method and query from the end user's request, so ignore both.
-		rq.GatewaySuffix, rq.Origin.Method = true, http.MethodPost
-		return nil
-	}
-	if (r.Method == http.MethodGet || r.Method == MethodList) && (Param{rq, "list"}).Bool().Value {
-		rq.Origin.Method = MethodList
-	}
-	return nil
-}
-
+// MethodList is Vault's method for lists.
 const MethodList = "LIST"
 
 // methodOf returns the request's method for the audit log. A nonstandard method becomes "OTHER",
@@ -130,38 +238,3 @@ func loopbackHost(host string) bool {
 	addr, err := netip.ParseAddr(host)
 	return err == nil && addr.Unmap().IsLoopback()
 }
-
-// cutGatewayPath removes the suffix after /v1/jwt/authorize/{issuer} from the request path, and
-// reports whether there was one. The suffix is the end user's path, which some gateways append.
-// Authorization ignores the suffix, so it need not be a canonical path.
-//
-// The second result is false if a proxy could interpret the suffix as path traversal. The caller
-// must then refuse the request.
-func cutGatewayPath(r *http.Request) (cut, ok bool) {
-	rest, found := strings.CutPrefix(r.URL.EscapedPath(), gatewayPath)
-	issuer, suffix, slash := strings.Cut(rest, "/")
-	if !found || !slash || !mountpath.ValidName(issuer) {
-		return false, true
-	}
-	lower := strings.ToLower(suffix)
-	for _, bad := range [...]string{"%2f", "%5c", `\`} {
-		if strings.Contains(lower, bad) {
-			return false, false
-		}
-	}
-	kept := len(gatewayPath) + len(issuer) // where the issuer's name ends; the same in the raw and decoded paths, as nothing before it is escaped
-	for segment := range strings.SplitSeq(r.URL.Path[kept+1:], "/") {
-		if segment == "." || segment == ".." {
-			return false, false
-		}
-		for i := range len(segment) {
-			if segment[i] < 0x20 || segment[i] == 0x7f {
-				return false, false
-			}
-		}
-	}
-	r.URL.Path, r.URL.RawPath = r.URL.Path[:kept], ""
-	return true, true
-}
-
-const gatewayPath = "/v1/jwt/authorize/"

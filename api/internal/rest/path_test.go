@@ -14,13 +14,15 @@ func FuzzGatewayPath(f *testing.F) {
 	for _, seed := range []string{"/", "//", "/?audience=mine", "/..", "/%2e%2e/x", "/../../sys/health", "/a%2fb", `/a\b`, "/a%5cb", "/a%2Bb(c)", "/%00", "/ä", "*", "", "?audience=mine", "/.%2e/"} {
 		f.Add(seed)
 	}
+	const gatewayPath = "/v1/jwt/authorize/"
+	s := newServer(f)
 	f.Fuzz(func(t *testing.T, asked string) {
 		u, err := url.ParseRequestURI(gatewayPath + "acme" + asked)
 		if err != nil {
 			return
 		}
 		r := &http.Request{Method: "GET", URL: u, Header: http.Header{}}
-		rq := &Request{Server: &Server{}, HTTP: r}
+		rq := &Request{Server: s, HTTP: r}
 		err = rq.Server.normalize(rq)
 		switch path, _, _ := strings.Cut(asked, "?"); {
 		case err != nil:

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
@@ -133,8 +134,8 @@ func (p *Proxies) forwardedChain(h http.Header) ([]*x509.Certificate, error) {
 	return chain, nil
 }
 
-// throughProxy reports whether a request came from a listed proxy, or with a PROXY header.
-func (s *Server) throughProxy(r *http.Request) bool {
+// ThroughProxy reports whether a request came from a listed proxy, or with a PROXY header.
+func (s *Server) ThroughProxy(r *http.Request) bool {
 	return connectionOf(r).Proxied || s.Config.Proxies.Authorized.Contains(peerOf(r))
 }
 
@@ -182,4 +183,48 @@ func pemToDER(text string) (string, error) {
 		out = append(out, block.Bytes...)
 	}
 	return string(out), nil
+}
+
+// relayHeaders show that a proxy or a web page sent a request on somebody else's behalf.
+var relayHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip", "Via", "Origin", "Sec-Fetch-Site"}
+
+// AtNode reports whether a request comes from a loopback address and shows no sign of a relay. A
+// listener on one particular IP address cannot be reached over loopback, so that address counts too.
+//
+// A listed proxy never counts, whichever client it names. One that is not listed and leaves no trace
+// cannot be told from an operator; see Config.NoLocalCeremonies.
+func (s *Server) AtNode(r *http.Request) bool {
+	if s.ThroughProxy(r) || slices.ContainsFunc(relayHeaders, func(name string) bool { return r.Header[name] != nil }) {
+		return false
+	}
+	if !r.ProtoAtLeast(1, 1) { // nginx relays in HTTP/1.0 unless told otherwise, and an operator's tools do not speak it
+		return false
+	}
+	addr := peerOf(r)
+	return (addr.IsLoopback() || addr.IsValid() && addr == s.Config.Listener.Addr().Unmap()) && s.addressedDirectly(r)
+}
+
+// addressedDirectly reports whether a request's Host names this listener. HAProxy and TCP proxies pass
+// on the Host under which their client reached them.
+func (s *Server) addressedDirectly(r *http.Request) bool {
+	if loopbackHost(r.Host) {
+		return true // at any port, for an operator's ssh tunnel
+	}
+	host := url.URL{Host: r.Host}
+	port := host.Port()
+	switch {
+	case port != "":
+	case r.TLS != nil:
+		port = "443"
+	default:
+		port = "80"
+	}
+	if port != strconv.Itoa(int(s.Config.Listener.Port())) {
+		return false
+	}
+	if addr, err := netip.ParseAddr(host.Hostname()); err == nil {
+		return addr.IsUnspecified() || addr.Unmap().WithZone("") == s.Config.Listener.Addr().Unmap().WithZone("")
+	}
+	// A client that connects to a name sends it in the handshake. A proxy that connects again does not by default.
+	return r.TLS != nil && r.TLS.ServerName != ""
 }

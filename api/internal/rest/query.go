@@ -73,6 +73,11 @@ func (p Param) first() int {
 // Given reports whether the parameter is present, and does not count as reading it.
 func (p Param) Given() bool { return p.first() >= 0 }
 
+// Has reports whether an unread occurrence of the parameter has the value, and does not count as reading it.
+func (p Param) Has(value string) bool {
+	return slices.Contains(p.rq.query(), parameter{name: p.name, value: value})
+}
+
 // Text returns the parameter's first value, or "". Values that differ from it stay unread.
 func (p Param) Text() string {
 	first, q := p.first(), p.rq.query()
@@ -146,7 +151,7 @@ func (q query) isMalformed() bool {
 // unreadParameters returns a warning about the parameters that had no effect, or "". It does so once
 // for a request.
 func (rq *Request) unreadParameters() string {
-	if rq.queryReported || rq.HTTP.URL.RawQuery == "" || rq.Route == nil || rq.Route.Auth == ByGateway {
+	if rq.queryReported || rq.HTTP.URL.RawQuery == "" || rq.Route == nil || rq.Route.Auth.EndUserResponse {
 		return ""
 	}
 	rq.queryReported = true
@@ -156,7 +161,7 @@ func (rq *Request) unreadParameters() string {
 		switch on, err := wire.ParseBool(p.value); {
 		case p.read || slices.Contains(names, p.name):
 		case p.name == "detail" && err == nil && !on: // every list honours that
-		case !safeToEcho(p.name) || len(names) == maxIgnoredNames:
+		case !SafeToEcho(p.name) || len(names) == maxIgnoredNames:
 			hidden = true
 		default:
 			names = append(names, p.name)

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"reflect"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -14,31 +15,40 @@ var errCoalesced = errs.Errorf(errs.BadRequest, "these calls cannot share a batc
 // that a request over the limit costs only a map lookup.
 func (s *Server) limitSource(rq *Request) error {
 	o := rq.Origin
-	if o.Path == "/metrics" {
-		o.Path = "sys/metrics"
+	if rule := rq.pathRule; rule != nil {
+		if rule.Unlimited != nil && rule.Unlimited(&s.Config) {
+			return nil
+		}
+		o.Path = cmp.Or(rule.RateLimitPath, o.Path)
 	}
-	if o.Path == "sys/metrics" && s.Config.PublicMetrics {
-		return nil
-	}
+
 	if rq.HTTP.Header.Get(wire.HeaderCoalesce) == wire.CoalesceBatch && s.KMS.Quota.CoversSource(o) {
 		return errCoalesced
 	}
 	return s.KMS.Quota.LimitSource(o)
 }
 
-// authenticateCoalescing is authenticateToken that also answers wire.HeaderCoalesce.
-func (rq *Request) authenticateCoalescing() error {
+// identifyAndOfferCoalescing identifies the caller by its token, and tells an SDK that asks whether it may merge its
+// calls into batches. A merged batch counts as one request, so it is rejected if any limit counts the calls.
+func (rq *Request) identifyAndOfferCoalescing() error {
 	asked := rq.HTTP.Header.Get(wire.HeaderCoalesce)
 	if asked == wire.CoalesceBatch {
-		rq.Call.RateChecked = true // either no limit covers the batch, or it is refused without being counted
+		rq.Call.RateChecked = true // either no limit covers the batch, or it is rejected without being counted
 	}
-	if err := rq.authenticateToken(); err != nil || asked == "" {
+	if err := rq.IdentifyByToken(); err != nil {
 		return err
 	}
-	switch counted := rq.Call.Token.Uses != 0 || rq.Call.UseConsumed || rq.Server.KMS.Quota.Covers(rq.Call); {
-	case !counted:
+	if asked == "" {
+		return nil
+	}
+
+	limitedUses := rq.Call.Token.Uses != 0 || rq.Call.UseConsumed
+	callsAreCounted := limitedUses || rq.Server.KMS.Quota.Covers(rq.Call)
+	if !callsAreCounted {
 		rq.W.Header().Set(wire.HeaderCoalesce, wire.CoalesceAllowed)
-	case asked == wire.CoalesceBatch:
+		return nil
+	}
+	if asked == wire.CoalesceBatch {
 		rq.Call.Uncounted = true
 		return errCoalesced
 	}

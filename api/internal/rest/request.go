@@ -10,41 +10,48 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // Request holds the state of one HTTP request.
 type Request struct {
-	Server        *Server
-	W             http.ResponseWriter
-	HTTP          *http.Request
-	Route         *Route
-	Vars          map[string]string // values of the route's path variables, by name
+	Server *Server
+	W      http.ResponseWriter
+	HTTP   *http.Request
+
+	// What is known before routing.
 	Origin        kms.Origin
-	Call          *kms.Call     // the request's state in package kms; nil on public routes
-	Token         string        // the caller's token, kept for the responses of lookup-self and renew-self
+	GatewaySuffix bool         // a gateway had appended its end user's path, which the server has removed
+	MustWrap      bool         // Send wraps the body that it is given; cleared for bodies that have no result
+	pathRule      *PathRule    // nil for most paths
+	errorFormat   *ErrorFormat // nil for Vault's format
+
+	// The route and the caller.
+	Route       *Route
+	Vars        map[string]string // path variable → its value
+	Call        *kms.Call         // nil until authentication or Begin
+	Token       string            // the caller's token, for the responses of lookup-self and renew-self
+	State       any               // belongs to the route's area, and is kept when the server retries the request
+	consistency kms.BeginOptions
+	recorded    atomic.Bool // see kms.Origin.Recorded
+
+	// The query and the body.
+	parameters    query // nil until Request.query is called
+	keptBody      *body // the body, if it is kept for a retry
+	queryReported bool  // the client has been told of parameters without effect, or needn't be
+	extended      bool  // extendDeadlines was called
+	bodyRead      bool  // the body was read to the end
+	needsDrain    bool  // discard the rest of the body after responding
+
+	// The response.
 	Status        int           // HTTP status on success; 0 means 200
-	Outcome       wire.Code     // error code under which the request is counted in metrics; empty on success
-	GatewaySuffix bool          // a gateway had appended an end user's path to the URL; see cutGatewayPath
-	Proof         *jwt.Proof    // see accessToken
-	OAuth         *OAuthRequest // nil unless the path is an issuer's OAuth endpoint
-	consistency   kms.BeginOptions
-	held          *body                // the request body, if it is kept so that the operation can be retried
-	index, length [1]string            // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
-	early         errs.Warnings        // the warnings of a request that has no call yet; see Request.Warnings
-	recorded      atomic.Bool          // see kms.Origin.Recorded
-	cancels       []context.CancelFunc // one for each call of Context
-	parameters    query                // nil until Request.query is called
-	reservation                        // resources reserved for this request until the response is sent
+	Outcome       wire.Code     // error code for the metrics; empty on success
+	early         errs.Warnings // the warnings of a request that has no call yet
+	credential    *Credential   // see NoteCredential
+	index, length [1]string     // storage for X-Signet-Index and Content-Length, to avoid allocations
 
-	MustWrap bool // send wraps the body that it is given; cleared for bodies that hold no result
-	result   any  // the value that reply encodes, if mustWrap is set
-
-	queryReported bool // the client has been told of parameters without effect, or need not be
-
-	extended   bool // extendDeadlines was called
-	bodyRead   bool // the body was read to the end
-	needsDrain bool // discard the rest of the body after responding
+	// What to release at the end.
+	cancels []context.CancelFunc // one for each call of Context
+	reservation
 }
 
 // Context returns a context that has the route's timeout from now on. It ends with the request.

@@ -25,16 +25,13 @@ const (
 // mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
 // safe for read-only operations, which the client can repeat. A committed write always gets its
 // response.
-func (rq *Request) mayWithhold() bool { return rq.Call != nil && rq.Route.Timeout == QuickTimeout }
+func (rq *Request) mayWithhold() bool { return rq.Call != nil && !rq.Route.HandledAsWrite() }
 
 // Reply writes a successful response.
 func (rq *Request) Reply(out any) {
 	status := rq.Status
 	if status == 0 {
 		status = http.StatusOK
-	}
-	if rq.MustWrap {
-		rq.result = out
 	}
 	switch out.(type) {
 	case *wire.Keys, Nothing: // paging has yet to read the query; a warning in a body would turn a 204 into a 200
@@ -62,6 +59,7 @@ func (rq *Request) Reply(out any) {
 		rq.warnOfUnreadParameters()
 		rq.WriteJSON(status, rq.enveloped(v))
 	case Issued:
+		rq.noteToken(v.Auth)
 		e := rq.envelope()
 		e.Auth = v.Auth
 		rq.WriteJSON(status, e)
@@ -206,15 +204,14 @@ func (rq *Request) sendChunks(out []byte) (end []byte) {
 }
 
 // WriteHeader sends the status and headers. It adds X-Signet-Index and the other headers about the
-// cluster's state, except on the jwt/authorize route, where a gateway might forward them to end
-// users.
+// cluster's state, unless a gateway might forward them to end users.
 func (rq *Request) WriteHeader(status int) {
 	if status < http.StatusBadRequest {
 		if warning := rq.unreadParameters(); warning != "" { // no body has taken it
 			rq.W.Header().Add(wire.HeaderWarning, warning)
 		}
 	}
-	if c := rq.Call; c != nil && rq.Route.Auth != ByGateway {
+	if c := rq.Call; c != nil && !rq.Route.Auth.EndUserResponse {
 		h := rq.W.Header()
 		rq.index[0] = strconv.FormatUint(c.StateIndex(), 10)
 		h[wire.HeaderIndex] = rq.index[:]

@@ -3,25 +3,12 @@ package rest
 import (
 	"cmp"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
-)
 
-// Auth specifies how a route authenticates its caller.
-type Auth string
-
-const (
-	Public              Auth = "public" // no authentication
-	ByToken             Auth = "token"  // a valid token is required; the operation itself checks the policies
-	ByTokenWithoutAudit Auth = "always" // a valid token is required; the route works even if the audit log fails
-	ByClient            Auth = "client" // a valid token or application credentials; errors use the OAuth format
-
-	ByAccessToken  Auth = "holder" // an end user's access token, which the operation checks
-	ByIssuerClient Auth = "oauth"  // like ByClient, but an issuer's OAuth clients are accepted too; see authenticateOAuth
-
-	ByGateway Auth = "gateway" // the token must be in X-Vault-Token; Authorization has the end user's JWT
-	ByShares  Auth = "shares"  // a token is required, except at the node itself; see authenticateHolder
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // Route is one row of the route table. It declares everything that the server needs to know about the route, and a row
@@ -35,7 +22,7 @@ type Route struct {
 	Handler   Handler
 
 	// Auth is how the caller authenticates. The default is [ByToken].
-	Auth Auth
+	Auth *Auth
 	// Effect is what a request does to the replicated state. The default is [MayWrite] if the route takes POST, PUT, or
 	// DELETE, and otherwise [NoWrite].
 	Effect Effect
@@ -63,6 +50,10 @@ type Route struct {
 	DataAtTopLevel bool
 	// HandlerChecksPolicy tells policy warnings that rules apply to this route, although it is [Public].
 	HandlerChecksPolicy bool
+	// FurtherPolicyPath tells policy warnings of a path without a route, on which some requests also need update.
+	FurtherPolicyPath string
+	// Errors replaces Vault's format of errors, if it is not nil.
+	Errors *ErrorFormat
 
 	// IgnoresIdempotencyKey is true if the operation has its own rule for retries.
 	IgnoresIdempotencyKey bool
@@ -71,11 +62,20 @@ type Route struct {
 	SecretBody bool
 	// TooLargeAdvice is added to the error for a body that exceeds the limit.
 	TooLargeAdvice string
+	// ResetValues maps a setting's name to the value that "" resets it to, if no default tag can express that value.
+	ResetValues map[string]any
 
 	// LastVariable says what the last variable of Path may contain. All routes with one Path must agree.
 	LastVariable VariableKind
 	// YieldsWrites leaves POST, PUT, and DELETE on this path to a later route that has a variable in its place.
 	YieldsWrites bool
+	// BeforeRouting applies to every request for Path, whatever its method, so one of the path's routes declares it.
+	BeforeRouting *PathRule
+
+	// AuthDoc replaces Auth.Doc in the OpenAPI document, if it is not nil.
+	AuthDoc *AuthDoc
+	// DocumentedWith names an operation whose entry in the API reference also covers this route.
+	DocumentedWith string
 }
 
 // Effect is what a route's requests do to the replicated state.
@@ -119,6 +119,31 @@ const (
 	MountPath                         // like Subpath, but further fixed segments may follow it
 	UncheckedName                     // any text, even with slashes, which the operation must validate
 )
+
+// PathRule changes the steps that come before routing, for a path with at most one variable. It also applies to
+// requests that never reach the route, such as those over a rate limit. So does the Errors field of its route.
+type PathRule struct {
+	// HealthCheck keeps the path available on connections that exceed the listener's limit.
+	HealthCheck bool
+	// TakesSuffix lets a gateway append its end user's path after the variable. See Request.GatewaySuffix.
+	TakesSuffix bool
+	// Respell returns the canonical spelling of a path below /v1/, if the variable has several spellings.
+	Respell func(path string) string
+	// PolicyPrefix, followed by the variable, replaces the path in policies, rate limits, and audit records.
+	PolicyPrefix string
+	// RateLimitPath replaces the path in source rate limits only.
+	RateLimitPath string
+	// Unlimited reports whether the configuration exempts the path from source rate limits.
+	Unlimited func(*Config) bool
+	// Prepare may set response headers and Request.State.
+	Prepare func(*Request)
+}
+
+// ErrorFormat is the format of errors in another protocol than Vault's.
+type ErrorFormat struct {
+	Body reflect.Type // describes and names the response in the OpenAPI document
+	Send func(rq *Request, status int, code wire.Code, texts []string)
+}
 
 // Area is a part of the route table, and of the API reference.
 type Area struct {

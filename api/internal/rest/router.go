@@ -16,8 +16,13 @@ type router struct {
 	groups   map[routeGroup]*mux.Router
 	patterns map[string]*pattern // by template
 
-	methods []authMethod                                                            // in the order of the route table
-	mountAt func(ctx context.Context, path string, latest bool) (mount, typ string) // see auth.Service.MountAt
+	ruledPaths         []ruledPath    // from Route.BeforeRouting
+	longVariables      []longVariable // from Route.LastVariable
+	furtherPolicyPaths [][]string     // from Route.FurtherPolicyPath, split at slashes
+
+	methods []authMethod // in the order of the route table
+	// mountAt is auth.Service.MountAt.
+	mountAt func(ctx context.Context, path string, latest bool) (mount, typ string)
 }
 
 // routeGroup is the key that selects a group's mux.Router. A pattern and every path that matches it
@@ -41,6 +46,8 @@ type pattern struct {
 	segments []string            // the pattern split at slashes, including any leading "v1"
 	methods  map[string]endpoint // HTTP method → endpoint
 	allowed  string              // value of the Allow header
+
+	policySegments []string // the pattern as policies name it, or nil if they have no name for it
 }
 
 // endpoint is a route with its metrics.
@@ -60,7 +67,17 @@ func (s *Server) newRouter(areas []Area) router {
 	}
 	t.methods = authMethods(table)
 	for _, r := range table {
-		p := t.patternFor(r.FullPath())
+		if r.BeforeRouting != nil {
+			t.ruledPaths = append(t.ruledPaths, newRuledPath(r))
+		}
+		if r.FurtherPolicyPath != "" {
+			t.furtherPolicyPaths = append(t.furtherPolicyPaths, strings.Split(r.FurtherPolicyPath, "/"))
+		}
+
+		p := t.patternFor(r)
+		if p.policySegments == nil {
+			p.policySegments = r.policySegments()
+		}
 		for method := range strings.FieldsSeq(r.Methods) {
 			p.methods[method] = endpoint{r, s.metrics.observer(r.Operation)}
 			p.allowed = strings.TrimPrefix(p.allowed+", "+method, ", ")
@@ -69,8 +86,9 @@ func (s *Server) newRouter(areas []Area) router {
 	return t
 }
 
-// patternFor returns the pattern for a path template, and registers it on first use.
-func (t *router) patternFor(template string) *pattern {
+// patternFor returns the pattern for a route's path, and registers it on first use.
+func (t *router) patternFor(r *Route) *pattern {
+	template := r.FullPath()
 	if p := t.patterns[template]; p != nil {
 		return p
 	}
@@ -82,9 +100,13 @@ func (t *router) patternFor(template string) *pattern {
 		t.groups[key] = mux.NewRouter()
 	}
 	route := t.groups[key].Path(template).Name(template)
-	if shadowsAuditDevice(template) {
-		route.MatcherFunc(notForAuditDevice)
+	if r.YieldsWrites {
+		route.MatcherFunc(isNotWrite)
 	}
+	if r.LastVariable != OneName {
+		t.addLongVariable(r)
+	}
+
 	t.patterns[template] = &pattern{segments: strings.Split(template[1:], "/"), methods: map[string]endpoint{}}
 	return t.patterns[template]
 }
@@ -101,11 +123,15 @@ func (t *router) route(rq *Request) (endpoint, error) {
 		return endpoint{}, t.wrongMethod(rq.HTTP, p, rq.Origin.Method)
 	}
 	for name, value := range vars {
-		if name != "policy" && !validNames(value) { // policy names have rules of their own
+		unchecked := found.LastVariable == UncheckedName && strings.HasSuffix(found.Path, "{"+name+"}")
+		if !unchecked && !validNames(value) {
 			return endpoint{}, errName
 		}
 	}
-	rq.Route, rq.Vars = found.Route, vars
+
+	rq.Route = found.Route
+	rq.Vars = vars
+	rq.errorFormat = found.Errors
 	return found, nil
 }
 
@@ -119,13 +145,13 @@ func (t *router) find(r *http.Request) (*pattern, map[string]string) {
 	if versioned && belowAuthMethod(path) {
 		return t.findAuth(r, path)
 	}
-	f, replaced := fold(path)
+	f, replaced := t.fold(path)
 	if !versioned || !replaced {
 		return t.match(r)
 	}
 	p, vars := t.match(&http.Request{Method: r.Method, URL: &url.URL{Path: "/v1/" + f.path}})
 	if p != nil {
-		vars[f.variable] = f.mount
+		vars[f.variable] = f.value
 	}
 	return p, vars
 }
@@ -139,14 +165,7 @@ func (t *router) match(r *http.Request) (*pattern, map[string]string) {
 	return t.patterns[match.Route.GetName()], match.Vars
 }
 
-// shadowsAuditDevice reports whether a path template is a special case of Vault's sys/audit/{name}.
-func shadowsAuditDevice(template string) bool {
-	name, ok := strings.CutPrefix(template, "/v1/sys/audit/")
-	return ok && !isVariable(name)
-}
-
-// notForAuditDevice leaves the methods of sys/audit/{name} to that route, even for a device named
-// "search".
-func notForAuditDevice(r *http.Request, _ *mux.RouteMatch) bool {
+// isNotWrite implements Route.YieldsWrites.
+func isNotWrite(r *http.Request, _ *mux.RouteMatch) bool {
 	return r.Method != http.MethodPost && r.Method != http.MethodPut && r.Method != http.MethodDelete
 }

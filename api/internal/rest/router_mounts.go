@@ -1,50 +1,79 @@
 package rest
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
 )
 
-// The route table has one segment where a path may have a mount of several. fold makes a path fit.
+// The route table has one segment where a path may have a mount, or another variable, of several. fold makes
+// a path fit.
 
-// folded is a path below /v1/ whose mount was replaced.
+// folded is a path below /v1/ in which one segment replaces a variable of several.
 type folded struct {
-	path     string // the path to look up in the route table
-	variable string // the path variable that stands for the mount
-	mount    string // the text that was replaced
+	path     string       // the path to look up in the route table
+	variable string       // the variable's name
+	value    string       // the text that was replaced
+	kind     VariableKind // set if the variable is a route's LastVariable
 }
 
-// fold replaces the mount in a path below /v1/. It reports false if the path fits the table as it is.
-func fold(path string) (f folded, ok bool) {
+// fold shortens a variable of several segments in a path below /v1/. It reports false if the path fits as it is.
+func (t *router) fold(path string) (folded, bool) {
 	if mount, rest, ok := mountpath.CutTransit(path); ok {
 		if !strings.Contains(mount, "/") {
-			return f, false
+			return folded{}, false
 		}
-		return folded{mountpath.Transit + "/" + rest, "mount", mount}, true
+		return folded{path: mountpath.Transit + "/" + rest, variable: "mount", value: mount}, true
 	}
-	for _, table := range []string{"sys/mounts/", "sys/auth/"} {
-		if name, ok := strings.CutPrefix(path, table); ok {
-			mount, _ := strings.CutSuffix(name, "/tune")
-			return folded{table + mountpath.Transit + name[len(mount):], "name", mount}, strings.Contains(mount, "/")
-		}
-	}
-	if parts := strings.SplitN(path, "/", 6); len(parts) == 6 && parts[3] == "tile" && strings.HasPrefix(path, auditTilesPrefix) {
-		return folded{strings.Join(parts[:5], "/") + "/000", "index", parts[5]}, strings.Contains(parts[5], "/")
-	}
-	for _, t := range tails {
-		if tail, ok := strings.CutPrefix(path, t.table); ok {
-			return folded{t.table + mountpath.Transit, t.variable, tail}, strings.Contains(tail, "/")
+
+	for i := range t.longVariables {
+		if f, ok := t.longVariables[i].match(path); ok {
+			return f, strings.Contains(f.value, "/")
 		}
 	}
-	return f, false
+	return folded{}, false
 }
 
-// tails lists the other paths whose last variable may have several segments: the path of tokens, and a
-// policy's name as Vault allows it, which gets its own refusal. It is read-only.
-var tails = [...]struct{ table, variable string }{
-	{"sys/leases/revoke-prefix/", "prefix"}, {"sys/leases/revoke-force/", "prefix"}, {"sys/revoke-prefix/", "prefix"}, {"sys/revoke-force/", "prefix"},
-	{"sys/policies/acl/", "policy"}, {"sys/policy/", "policy"},
+// longVariable is a route's last variable, if that may have several segments.
+type longVariable struct {
+	before []string // the pattern's segments before the variable
+	name   string
+	after  string // the rest of the pattern, such as "/tune"
+	kind   VariableKind
+}
+
+// addLongVariable registers the route's last variable. One that is followed by fixed segments takes precedence, because
+// the others would include those segments in their value.
+func (t *router) addLongVariable(r *Route) {
+	start := strings.LastIndex(r.Path, "/{")
+	name, after, _ := strings.Cut(r.Path[start+len("/{"):], "}")
+	v := longVariable{before: strings.Split(r.Path[:start], "/"), name: name, after: after, kind: r.LastVariable}
+
+	if after != "" {
+		t.longVariables = slices.Insert(t.longVariables, 0, v)
+	} else {
+		t.longVariables = append(t.longVariables, v)
+	}
+}
+
+func (v *longVariable) match(path string) (folded, bool) {
+	rest := path
+	for _, want := range v.before {
+		segment, next, more := strings.Cut(rest, "/")
+		fits := segment == want || isVariable(want)
+		if !more || !fits {
+			return folded{}, false
+		}
+		rest = next
+	}
+
+	value, ok := strings.CutSuffix(rest, v.after)
+	if !ok {
+		return folded{}, false
+	}
+	short := path[:len(path)-len(rest)] + "name" + v.after
+	return folded{path: short, variable: v.name, value: value, kind: v.kind}, true
 }
 
 // validNames reports whether each part of a mount's path is a valid name.
@@ -56,6 +85,3 @@ func validNames(path string) bool {
 	}
 	return true
 }
-
-// auditTilesPrefix, followed by a tree's id, is the prefix of a log in the sense of c2sp.org/tlog-tiles.
-const auditTilesPrefix = "sys/audit-tiles/"

@@ -144,7 +144,7 @@ func (t *router) nearest(path string, slashed bool) string {
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
 		if _, rest, ok := mountpath.CutAppRole(below); ok {
 			path = "/v1/" + mountpath.AppRole + "/" + rest
-		} else if f, ok := fold(below); ok {
+		} else if f, ok := t.fold(below); ok {
 			path = "/v1/" + f.path
 		}
 	}

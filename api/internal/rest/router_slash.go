@@ -24,7 +24,7 @@ func (t *router) mayHaveSlashInName(path string) bool {
 				candidates = append(candidates, "auth/"+method.typ+below[len(mount):])
 			}
 		}
-	} else if folded, ok := fold(below); ok {
+	} else if folded, ok := t.fold(below); ok {
 		candidates = append(candidates, folded.path)
 	}
 

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
-// router.serves reports whether any request path can match a policy rule. It must never return
+// Serves reports whether any request path can match a policy rule. It must never return
 // false for a rule that could match.
 func TestRouterDetectsUnroutedPolicyRules(t *testing.T) {
 	t.Parallel()
@@ -36,14 +36,14 @@ func TestRouterDetectsUnroutedPolicyRules(t *testing.T) {
 		// may be added later.
 		"kv/data/web": true, "payments/sign/web": true, "payments/sing/web": true, "auth/ldap/login/ann": true, "auth/ldap/*": true,
 	} {
-		if s.router.serves(path) != served {
+		if s.Serves(path) != served {
 			t.Errorf("%s: served %v", path, !served)
 		}
 	}
 	for _, r := range routeTable("/v1/") {
 		path := strings.TrimPrefix(concrete(r.Path), "/v1/")
 		for _, rule := range []string{path, path + "/", path + "*", path + "/*", path[:strings.LastIndexByte(path, '/')] + "/+"} {
-			if !s.router.serves(rule) {
+			if !s.Serves(rule) {
 				t.Errorf("%s does not match %s", rule, r.Path)
 			}
 		}
@@ -154,7 +154,7 @@ func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) b
 	mounted := belowAuthMethod(below) && slices.ContainsFunc(s.router.methods, func(m authMethod) bool {
 		return m.mountIn(below) != "" && m.mountIn(below) != "auth/"+m.typ
 	})
-	if _, replaced := fold(below); replaced || mounted { // mux alone knows no mounts
+	if _, replaced := s.router.fold(below); replaced || mounted { // mux alone knows no mounts
 		s.router.find(r)
 		return false
 	}

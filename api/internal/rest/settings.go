@@ -8,7 +8,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/settings"
 )
 
@@ -29,7 +28,7 @@ func changesSettings(in any) bool {
 //
 // This is a separate step because the decoder treats "" as absent. A null does not reset a setting,
 // because clients send null for fields that they leave unset.
-func resetEmptySettings(body []byte, in any) {
+func resetEmptySettings(body []byte, in any, resetValues map[string]any) {
 	if !changesSettings(in) {
 		return
 	}
@@ -41,7 +40,7 @@ func resetEmptySettings(body []byte, in any) {
 	for _, f := range settings.Of(request.Type()) {
 		field := request.FieldByIndex(f.Index)
 		if rotation, nested := field.Addr().Interface().(*wire.IssuerRotation); nested {
-			resetEmptySettings(members[f.Name], rotation)
+			resetEmptySettings(members[f.Name], rotation, resetValues)
 		}
 		if string(members[f.Name]) != `""` || hasLegacyValue(members, f.Name) {
 			continue
@@ -62,8 +61,8 @@ func resetEmptySettings(body []byte, in any) {
 		}
 		if f.Default != "" {
 			field.Set(reflect.ValueOf(f.DefaultValue()))
-		} else if rotation, ok := in.(*wire.IssuerRotation); ok && f.Name == "lead_time" {
-			rotation.LeadTime = wire.DurationOf(jwt.DefaultLead) // it depends on jwks_max_age, so it has no tag
+		} else if value, ok := resetValues[f.Name]; ok {
+			field.Set(reflect.ValueOf(value))
 		}
 	}
 }

@@ -102,7 +102,7 @@ func duplicatesPath(name string) bool {
 func (g *IgnoredFields) Add(name string) bool {
 	g.seen++
 	switch {
-	case !safeToEcho(name):
+	case !SafeToEcho(name):
 		g.hidden++
 	case slices.Contains(g.names, name):
 	case len(g.names) == maxIgnoredNames:
@@ -117,8 +117,8 @@ func (g *IgnoredFields) Add(name string) bool {
 // name by mistake. Such secrets do not match, because they are too long or contain digits.
 var fieldName = regexp.MustCompile(`^([A-Za-z_-]{1,20}|[a-z_]{21,40})$`)
 
-// safeToEcho reports whether name may appear in a response.
-func safeToEcho(name string) bool { return fieldName.MatchString(name) }
+// SafeToEcho reports whether name may appear in a response.
+func SafeToEcho(name string) bool { return fieldName.MatchString(name) }
 
 // Warning returns the warning in Vault's wording, or "" if no field was ignored.
 func (g *IgnoredFields) Warning() string {

@@ -3,10 +3,8 @@ package rest
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/wrapping"
@@ -35,19 +33,13 @@ func parseWrapTTL(rq *Request) error {
 	return nil
 }
 
-// Wrappable reports whether the route's responses can be wrapped. That excludes streams, responses
-// whose form an RFC or a gateway dictates, and all that must work without a caller or a quorum.
-func (r *Route) Wrappable() bool {
-	isRaw := r.Timeout == StreamTimeout || strings.HasPrefix(r.Operation, auditTilesPrefix) ||
-		r.Operation == "sys/internal/specs/openapi"
-	return r.Auth == ByToken && !isRaw && r.Operation != "sys/console/session/open" ||
-		mountpath.IsLogin(r.Operation) || r.Operation == "sys/wrapping/unwrap"
-}
+// Wrappable reports whether the route's responses can be wrapped.
+func (r *Route) Wrappable() bool { return r.Wrapping == CanWrap || r.Wrapping == ReplacesWrapped }
 
 // checkWrapping refuses an authenticated request, before it has any effect, if its response is known
 // not to be storable. Requests that replace a wrapped response need no room.
 func checkWrapping(rq *Request) error {
-	if !rq.MustWrap || rq.Route.Operation == "sys/wrapping/unwrap" || rq.Route.Operation == "sys/wrapping/rewrap" {
+	if !rq.MustWrap || rq.Route.Wrapping == ReplacesWrapped {
 		return nil
 	}
 	call := rq.Call
@@ -57,26 +49,52 @@ func checkWrapping(rq *Request) error {
 	return rq.Server.KMS.Wrapping.Check(rq.Context(), call)
 }
 
+// Credential describes a token or another credential that a response contains.
+type Credential struct {
+	Kind     string // what a warning calls it
+	Accessor string
+	Seconds  int64 // its lifetime, or 0 if it doesn't expire
+
+	login *wire.Auth // set if the credential is the token of a login, which then owns the wrapped response
+}
+
+// NoteCredential tells response wrapping of the credential that the handler is about to return. A handler that returns
+// [Issued] needn't call it.
+func (rq *Request) NoteCredential(c Credential) {
+	if rq.MustWrap {
+		rq.credential = new(c)
+	}
+}
+
+func (rq *Request) noteToken(token *wire.Auth) {
+	c := Credential{Kind: "token", Accessor: token.Accessor, Seconds: token.LeaseDuration}
+	if rq.Route.Auth == Public {
+		c.login = token
+	}
+	rq.NoteCredential(c)
+}
+
 // sendWrapped stores an encoded response and sends a wrapping token instead. If that fails, it sends
 // an error and drops the response.
 func sendWrapped(rq *Request, status int, body []byte) {
 	defer clear(body)
-	r := &wrapping.Response{Status: status, Body: body, RequestID: rq.Origin.RequestID}
-	r.Wrote = rq.Route.Timeout != QuickTimeout || rq.Route.Operation == "jwt/verify" || rq.Route.Operation == "jwt/decrypt" // these two use up single-use JWTs
-	switch out := rq.result.(type) {
-	case Issued:
-		if r.Accessor = out.Auth.Accessor; rq.Route.Auth == Public {
-			r.Login = out.Auth
-		}
-		warnOfShorterLife(rq, "token", out.Auth.LeaseDuration)
-	case *wire.SecretIDCreated:
-		r.Accessor = out.Accessor
-		warnOfShorterLife(rq, "secret id", out.TTL)
+
+	r := &wrapping.Response{
+		Status:    status,
+		Body:      body,
+		RequestID: rq.Origin.RequestID,
+		Wrote:     rq.Route.Effect != NoWrite,
+	}
+	if c := rq.credential; c != nil {
+		r.Accessor = c.Accessor
+		r.Login = c.login
+		warnOfShorterLife(rq, c.Kind, c.Seconds)
 	}
 	if status >= http.StatusMultipleChoices {
 		r.Status = http.StatusBadRequest // after other statuses, clients would repeat the unwrap and lose the response
 		rq.Warnings().Warn("some items of the batch failed, so unwrapping will return the results with status 400")
 	}
+
 	info, err := rq.Server.KMS.Wrapping.WrapResponse(rq.Context(), rq.Call, r)
 	if err != nil {
 		rq.fail(err)

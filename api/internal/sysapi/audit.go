@@ -43,7 +43,7 @@ func AuditRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "POST PUT", Path: "sys/audit/{name}", Operation: "sys/mounts/write", Vault: true,
 			Summary: "On a development node, copy the audit log to the option file_path. Needs sudo. Other nodes reject this: " +
 				"their configuration adds sinks.",
-			Handler: rest.UpdateNamed(k.Mounts.Enable)},
+			Handler: updateOnMount(k.Mounts.Enable)},
 		{Methods: "DELETE", Path: "sys/audit/{name}", Operation: "sys/mounts/delete",
 			Vault: true, Body: rest.ControlBody,
 			Summary: "Stop a development node's audit device. The audit log itself cannot be disabled.",

@@ -20,5 +20,5 @@ func disableAuth(rq *rest.Request, q *disableAuthQuery, _ *rest.Nothing) (rest.N
 	if q.Force.Bool().Value {
 		disable = rq.Server.KMS.Mounts.ForceDisable
 	}
-	return rest.Nothing{}, disable(rq.Context(), rq.Call, rq.MountRef(), grace)
+	return rest.Nothing{}, disable(rq.Context(), rq.Call, mountRef(rq), grace)
 }

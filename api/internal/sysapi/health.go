@@ -3,6 +3,7 @@ package sysapi
 import (
 	"cmp"
 	"net/http"
+	"reflect"
 	"strconv"
 	"strings"
 
@@ -17,18 +18,19 @@ func MonitoringRoutes() []*rest.Route {
 			"sealed or can't serve."))
 	return []*rest.Route{
 		{Methods: "GET", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
-			Summary: "Report this node's health, in both the body and the HTTP status.", Handler: healthHandler},
+			BeforeRouting: &rest.PathRule{HealthCheck: true},
+			Summary:       "Report this node's health, in both the body and the HTTP status.", Handler: healthHandler},
 		{Methods: "HEAD", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
 			Summary: "Report this node's health in the HTTP status only.", Handler: healthHandler},
 		{Methods: "GET", Path: "sys/metrics", Operation: "sys/metrics", Auth: rest.Public, Vault: true,
-			HandlerChecksPolicy: true,
+			HandlerChecksPolicy: true, AuthDoc: rest.TokenCheckedByHandler, BeforeRouting: metricsRule,
 			Summary: "Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are " +
 				"configured as public.",
-			Handler: rest.MetricsHandler()},
+			Handler: metricsHandler()},
 		{Methods: "GET", Path: "/metrics", Operation: "sys/metrics", Auth: rest.Public,
-			HandlerChecksPolicy: true,
-			Summary:             "The same as `sys/metrics`, at the path that Prometheus scrapes by default.",
-			Handler:             rest.MetricsHandler()},
+			HandlerChecksPolicy: true, AuthDoc: rest.TokenCheckedByHandler, BeforeRouting: metricsRule,
+			Summary: "The same as `sys/metrics`, at the path that Prometheus scrapes by default.",
+			Handler: metricsHandler()},
 	}
 }
 
@@ -112,3 +114,66 @@ func (q *healthQuery) acceptsFollower() bool {
 const reasonStopping wire.Code = "stopping"
 
 const whyStopping = "this node is stopping: it is finishing requests in progress"
+
+// metricsPath is the path of the metrics in policies, rate limits, and audit records, even for a request to /metrics.
+const metricsPath = "sys/metrics"
+
+var metricsRule = &rest.PathRule{
+	RateLimitPath: metricsPath,
+	Unlimited:     func(config *rest.Config) bool { return config.PublicMetrics },
+}
+
+type metricsQuery struct {
+	Legacy rest.Param `json:"legacy" type:"boolean" default:"true"`  // Include the metrics under their legacy names.
+	Format rest.Param `json:"format" enum:"prometheus" api:"compat"` // The format, of which there is only one.
+}
+
+// metricsHandler serves the Prometheus metrics. Unless PublicMetrics is set, the caller needs the
+// read capability on sys/metrics. A sealed node cannot check tokens, so it serves a reduced set to
+// anyone.
+func metricsHandler() rest.Handler {
+	return rest.Direct(serveMetrics, rest.RawResponse("text/plain")).WithQuery(reflect.TypeFor[metricsQuery]())
+}
+
+func serveMetrics(rq *rest.Request) error {
+	q := rest.QueryOf[metricsQuery](rq)
+	legacy := q.Legacy.Bool().Or(true)
+	if q.Format.Has("prometheus") {
+		q.Format.Text() // any other format stays unread, and gets a warning
+	}
+
+	sealed := rq.Server.KMS.Sealing.Sealed()
+	if sealed || rq.Server.Config.PublicMetrics {
+		rq.Server.KMS.Core.Count(metricsPath)
+	} else if err := checkMayReadMetrics(rq); err != nil {
+		return err
+	}
+
+	switch {
+	case sealed:
+		rq.SendMetrics(rest.SealedMetrics)
+	case legacy:
+		rq.SendMetrics(rest.AllMetrics)
+	default:
+		rq.SendMetrics(rest.CurrentMetrics)
+	}
+	return nil
+}
+
+// checkMayReadMetrics authenticates the caller and checks its policies (invariant 2: nothing happens without a policy
+// check). It works while the audit log can't be written, because the metrics are how operators learn of that.
+func checkMayReadMetrics(rq *rest.Request) error {
+	rq.Origin.Path = metricsPath
+	if err := rq.BeginWithoutAudit(); err != nil {
+		return err
+	}
+
+	token := cmp.Or(rest.TokenOf(rq.HTTP), rest.SessionTokenOf(rq.HTTP))
+	if err := rq.Server.KMS.Core.Authenticate(rq.Call, token); err != nil {
+		return err
+	}
+	if err := rq.Server.KMS.Core.LimitToken(rq.Call); err != nil {
+		return err
+	}
+	return rq.Server.KMS.Sys.MayReadMetrics(rq.Call)
+}

@@ -1,9 +1,13 @@
 package sysapi
 
 import (
+	"context"
+	"strings"
+
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/mount"
 )
 
 // MountRoutes returns the routes that manage engines and auth methods.
@@ -14,10 +18,10 @@ func MountRoutes(k *kms.Service) []*rest.Route {
 			Summary:        "List the mounted engines.", Handler: rest.Handle(listMounts)},
 		{Methods: "GET", Path: "sys/mounts/{name}", Operation: "sys/mounts", Vault: true,
 			DataAtTopLevel: true, LastVariable: rest.MountPath,
-			Summary: "Describe a mounted engine. Its name may contain slashes.", Handler: rest.ReadNamed(k.Mounts.Read)},
+			Summary: "Describe a mounted engine. Its name may contain slashes.", Handler: readOnMount(k.Mounts.Read)},
 		{Methods: "POST PUT", Path: "sys/mounts/{name}", Operation: "sys/mounts/write", Vault: true,
 			LastVariable: rest.MountPath,
-			Summary:      "Enable a transit engine.", Handler: rest.UpdateNamed(k.Mounts.Enable)},
+			Summary:      "Enable a transit engine.", Handler: updateOnMount(k.Mounts.Enable)},
 		{Methods: "DELETE", Path: "sys/mounts/{name}", Operation: "sys/mounts/delete",
 			Vault: true, Body: rest.ControlBody, LastVariable: rest.MountPath,
 			Summary: "Disable a transit engine. Its keys are destroyed after the grace period.",
@@ -25,11 +29,11 @@ func MountRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "sys/mounts/{name}/tune", Operation: "sys/mounts", Vault: true,
 			DataAtTopLevel: true, LastVariable: rest.MountPath,
 			Summary: "Read the settings of an engine, or of an auth method named auth/PATH.",
-			Handler: rest.ReadNamed(k.Mounts.ReadTune)},
+			Handler: readOnMount(k.Mounts.ReadTune)},
 		{Methods: "POST PUT", Path: "sys/mounts/{name}/tune", Operation: "sys/mounts/write", Vault: true,
 			LastVariable: rest.MountPath,
 			Summary:      "Change the settings of an engine, or of an auth method named auth/PATH.",
-			Handler:      rest.UpdateNamed(k.Mounts.Tune)},
+			Handler:      updateOnMount(k.Mounts.Tune)},
 		{Methods: "POST PUT", Path: "sys/remount", Operation: "sys/mounts/move", Vault: true,
 			DataAtTopLevel: true,
 			Summary:        "Move an engine or an auth method to another path. Needs sudo.", Handler: rest.Write(k.Mounts.Move)},
@@ -49,26 +53,26 @@ func MountRoutes(k *kms.Service) []*rest.Route {
 			Summary:        "List the auth methods.", Handler: rest.Handle(listMounts)},
 		{Methods: "GET", Path: "sys/auth/{name}", Operation: "sys/mounts", Vault: true,
 			DataAtTopLevel: true, LastVariable: rest.MountPath,
-			Summary: "Describe an auth method. Its name may contain slashes.", Handler: rest.ReadNamed(k.Mounts.Read)},
+			Summary: "Describe an auth method. Its name may contain slashes.", Handler: readOnMount(k.Mounts.Read)},
 		{Methods: "POST PUT", Path: "sys/auth/{name}", Operation: "sys/mounts/write", Vault: true,
 			LastVariable: rest.MountPath,
 			Summary:      "Enable an auth method, which then serves the routes of auth/TYPE at auth/NAME. Needs sudo.",
-			Handler:      rest.UpdateNamed(k.Mounts.Enable)},
+			Handler:      updateOnMount(k.Mounts.Enable)},
 		{Methods: "DELETE", Path: "sys/auth/{name}", Operation: "sys/mounts/delete",
 			Vault: true, Body: rest.ControlBody, LastVariable: rest.MountPath,
 			Summary: "Disable an auth method, delete its roles and revoke its tokens. Needs sudo.",
 			Handler: rest.HandleQuery(disableAuth)},
 		{Methods: "GET", Path: "sys/auth/{name}/tune", Operation: "sys/mounts", Vault: true,
 			DataAtTopLevel: true, LastVariable: rest.MountPath,
-			Summary: "Read an auth method's settings.", Handler: rest.ReadNamed(k.Mounts.ReadTune)},
+			Summary: "Read an auth method's settings.", Handler: readOnMount(k.Mounts.ReadTune)},
 		{Methods: "POST PUT", Path: "sys/auth/{name}/tune", Operation: "sys/mounts/write", Vault: true,
 			LastVariable: rest.MountPath,
-			Summary:      "Change an auth method's settings. Needs sudo.", Handler: rest.UpdateNamed(k.Mounts.Tune)},
+			Summary:      "Change an auth method's settings. Needs sudo.", Handler: updateOnMount(k.Mounts.Tune)},
 	}
 }
 
 func listMounts(rq *rest.Request, _ *rest.Nothing) (wire.Mounts, error) {
-	return rq.Server.KMS.Mounts.List(rq.Call, rq.MountRef().Kind)
+	return rq.Server.KMS.Mounts.List(rq.Call, mountRef(rq).Kind)
 }
 
 func disableMount(rq *rest.Request, q *rest.GraceQuery, _ *rest.Nothing) (rest.Nothing, error) {
@@ -76,5 +80,25 @@ func disableMount(rq *rest.Request, q *rest.GraceQuery, _ *rest.Nothing) (rest.N
 	if err != nil {
 		return rest.Nothing{}, err
 	}
-	return rest.Nothing{}, rq.Server.KMS.Mounts.Disable(rq.Context(), rq.Call, rq.MountRef(), grace)
+	return rest.Nothing{}, rq.Server.KMS.Mounts.Disable(rq.Context(), rq.Call, mountRef(rq), grace)
+}
+
+// mountRef returns the mount that a path below sys/mounts, sys/auth, or sys/audit names.
+func mountRef(rq *rest.Request) mount.Ref {
+	kind, _, _ := strings.Cut(strings.TrimPrefix(rq.Origin.Path, "sys/"), "/")
+	return mount.Ref{Kind: mount.Kind(kind), Path: rq.Vars["name"]}
+}
+
+// readOnMount is like [rest.ReadNamed], for a method that takes a mount.
+func readOnMount[Resp any](method func(*kms.Call, mount.Ref) (Resp, error)) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, _ *rest.Nothing) (Resp, error) {
+		return method(rq.Call, mountRef(rq))
+	})
+}
+
+// updateOnMount is like [rest.UpdateNamed], for a method that takes a mount.
+func updateOnMount[Req any](method func(context.Context, *kms.Call, mount.Ref, Req) error) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, in *Req) (rest.Nothing, error) {
+		return rest.Nothing{}, method(rq.Context(), rq.Call, mountRef(rq), *in)
+	})
 }

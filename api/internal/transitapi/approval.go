@@ -13,24 +13,24 @@ func ApprovalRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "GET", Path: rule, Operation: "transit/approval-rule/read",
 			Summary: "Read a key's [approval rule](approval-reference.md).",
-			Handler: rest.ReadNamed(k.Transit.ReadApprovalRule)},
+			Handler: readOnKey(k.Transit.ReadApprovalRule)},
 		{Methods: "POST PUT", Path: rule, Operation: "transit/approval-rule/write",
 			Summary: "Add or replace a key's approval rule. Needs sudo. A weaker rule also needs approval.",
 			Handler: rest.WriteBack[wire.ApprovalRule](setApprovalRule)},
 		{Methods: "DELETE", Path: rule, Operation: "transit/approval-rule/delete", Body: rest.ControlBody,
 			Summary: "Remove a key's approval rule. Needs sudo and approval.",
-			Handler: rest.Remove(k.Transit.RemoveApprovalRule)},
+			Handler: rest.Handle(removeApprovalRule)},
 		{Methods: "POST PUT", Path: rule + "/recover", Operation: "transit/approval-rule/recover",
 			Summary: "Replace a key's approval rule without approval. Needs a root " +
 				"token that was just generated from the shares.",
-			Handler: rest.WriteNamed(k.Transit.RecoverApprovalRule)},
+			Handler: writeOnKey(k.Transit.RecoverApprovalRule)},
 		{Methods: "POST PUT", Path: requests, Operation: "transit/approvals/request",
 			Summary: "Ask for approval to sign with a key, or to change its approval rule.",
-			Handler: rest.WriteNamed(k.Transit.RequestApproval)},
+			Handler: writeOnKey(k.Transit.RequestApproval)},
 		{Methods: "GET", Path: requests, Operation: "transit/approvals/list",
 			Lists:   true,
 			Summary: "List a key's open and recent requests for approval.",
-			Handler: rest.ReadNamed(k.Transit.ListApprovals)},
+			Handler: readOnKey(k.Transit.ListApprovals)},
 		{Methods: "GET", Path: requests + "/{approval}", Operation: "transit/approvals/read",
 			Summary: "Read a request for approval.", Handler: rest.Handle(readApproval)},
 		{Methods: "POST PUT", Path: requests + "/{approval}/approve", Operation: "transit/approvals/approve",
@@ -50,16 +50,20 @@ func ApprovalRoutes(k *kms.Service) []*rest.Route {
 }
 
 func setApprovalRule(rq *rest.Request, in *wire.ApprovalRuleRequest) (*wire.ApprovalRule, error) {
-	return rq.Server.KMS.Transit.SetApprovalRule(rq.Context(), rq.Call, rq.KeyRef(), *in)
+	return rq.Server.KMS.Transit.SetApprovalRule(rq.Context(), rq.Call, keyRef(rq), *in)
+}
+
+func removeApprovalRule(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
+	return rest.Nothing{}, rq.Server.KMS.Transit.RemoveApprovalRule(rq.Context(), rq.Call, keyRef(rq))
 }
 
 func readApproval(rq *rest.Request, _ *rest.Nothing) (*wire.Approval, error) {
-	return rq.Server.KMS.Transit.ReadApproval(rq.Call, rq.KeyRef(), rq.Vars["approval"])
+	return rq.Server.KMS.Transit.ReadApproval(rq.Call, keyRef(rq), rq.Vars["approval"])
 }
 
 func decide(decision transit.Decision) rest.Handler {
 	return rest.Handle(func(rq *rest.Request, in *wire.ApprovalDecisionRequest) (*wire.Approval, error) {
 		id := rq.Vars["approval"]
-		return rq.Server.KMS.Transit.Decide(rq.Context(), rq.Call, rq.KeyRef(), id, decision, in.Comment.Value)
+		return rq.Server.KMS.Transit.Decide(rq.Context(), rq.Call, keyRef(rq), id, decision, in.Comment.Value)
 	})
 }

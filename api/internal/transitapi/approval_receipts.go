@@ -10,5 +10,5 @@ type approvalReceiptsQuery struct {
 }
 
 func approvalReceipts(rq *rest.Request, q *approvalReceiptsQuery, _ *rest.Nothing) (wire.ApprovalReceipts, error) {
-	return rq.Server.KMS.Proof.ApprovalReceipts(rq.Context(), rq.Call, rq.KeyRef(), rq.Vars["approval"], q.After.Text())
+	return rq.Server.KMS.Proof.ApprovalReceipts(rq.Context(), rq.Call, keyRef(rq), rq.Vars["approval"], q.After.Text())
 }

@@ -38,12 +38,12 @@ func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
 	} else {
 		warnOutsideBatch(rq, sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
-	if transit.NeedsApproval(rq.Call, rq.KeyRef()) {
+	if transit.NeedsApproval(rq.Call, keyRef(rq)) {
 		rq.W.Header().Del(wire.HeaderCoalesce) // such a key signs no batches
 	}
 	options := signOptions(rq, &in.SignOptions)
 	options.AuditClaims = in.AuditClaims
-	results, err := rq.Server.KMS.Transit.Sign(rq.Call, rq.KeyRef(), options, items, batch)
+	results, err := rq.Server.KMS.Transit.Sign(rq.Call, keyRef(rq), options, items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func verify(rq *rest.Request, in *wire.VerifyRequest) (any, error) {
 	} else {
 		warnOutsideBatch(rq, sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)}, sent{"signature", in.Signature != ""}, sent{"hmac", in.HMAC != ""}, sent{"cmac", in.CMAC != ""})
 	}
-	results, err := rq.Server.KMS.Transit.Verify(rq.Call, rq.KeyRef(), signOptions(rq, &in.SignOptions), items, batch)
+	results, err := rq.Server.KMS.Transit.Verify(rq.Call, keyRef(rq), signOptions(rq, &in.SignOptions), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func encrypt(rq *rest.Request, in *wire.EncryptRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	upsert.WarnOfUnused(rq.Call, rq.KeyRef())
+	upsert.WarnOfUnused(rq.Call, keyRef(rq))
 	if !batch {
 		warnWithoutBatch(rq, in.PartialFailureResponseCode)
 		return singleResponse{&results[0], versionedMember("ciphertext")}, nil
@@ -123,7 +123,7 @@ func encrypt(rq *rest.Request, in *wire.EncryptRequest) (any, error) {
 // encryptOrUpsert gives a request for a missing key as much time as one that creates a key. The
 // route is still declared as rest.NoWrite, because its response is safe to withhold: a retry finds the key.
 func encryptOrUpsert(rq *rest.Request, upsert transit.UpsertOptions, items []transit.Item, batch bool) ([]transit.Result, error) {
-	ref := rq.KeyRef()
+	ref := keyRef(rq)
 	if !transit.KeyMissing(rq.Call, ref) {
 		return rq.Server.KMS.Transit.Encrypt(rq.Call, ref, items, batch)
 	}
@@ -147,7 +147,7 @@ func decrypt(rq *rest.Request, in *wire.DecryptRequest) (any, error) {
 	} else {
 		warnOutsideBatch(rq, sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)}, sent{"padding_scheme", in.PaddingScheme != ""})
 	}
-	results, err := rq.Server.KMS.Transit.Decrypt(rq.Call, rq.KeyRef(), items, batch)
+	results, err := rq.Server.KMS.Transit.Decrypt(rq.Call, keyRef(rq), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func hmac(rq *rest.Request, in *wire.HMACRequest) (any, error) {
 	} else {
 		warnOutsideBatch(rq, sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
-	results, err := rq.Server.KMS.Transit.HMAC(rq.Call, rq.KeyRef(), hashAlgorithm(rq, in.HashAlgorithm, in.Algorithm), items, batch)
+	results, err := rq.Server.KMS.Transit.HMAC(rq.Call, keyRef(rq), hashAlgorithm(rq, in.HashAlgorithm, in.Algorithm), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -226,7 +226,7 @@ func rewrap(rq *rest.Request, in *wire.RewrapRequest) (any, error) {
 		warnOutsideBatch(rq, sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)},
 			sent{"decrypt_padding_scheme", in.DecryptPaddingScheme != ""}, sent{"encrypt_padding_scheme", in.EncryptPaddingScheme != ""})
 	}
-	results, err := rq.Server.KMS.Transit.Rewrap(rq.Call, rq.KeyRef(), items, batch)
+	results, err := rq.Server.KMS.Transit.Rewrap(rq.Call, keyRef(rq), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -252,7 +252,7 @@ func dataKeyWrapped(rq *rest.Request, in *wire.DataKeyRequest) (*wire.DataKeyDat
 }
 
 func dataKey(rq *rest.Request, in *wire.DataKeyRequest, plaintext bool) (*wire.DataKeyData, error) {
-	r, err := rq.Server.KMS.Transit.DataKey(rq.Call, rq.KeyRef(), transit.DataKeyRequest{
+	r, err := rq.Server.KMS.Transit.DataKey(rq.Call, keyRef(rq), transit.DataKeyRequest{
 		Bits: in.Bits.Value, Plaintext: plaintext,
 		Item: transit.Item{AAD: fieldOf(in.AssociatedData), Context: fieldOf(in.Context), Nonce: fieldOf(in.Nonce), Version: in.KeyVersion.Value, EncryptPadding: in.PaddingScheme},
 	})

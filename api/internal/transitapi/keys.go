@@ -27,7 +27,7 @@ func readKey(rq *rest.Request, q *versionsQuery, _ *rest.Nothing) (transit.KeyIn
 	if err != nil {
 		return transit.KeyInfo{}, err
 	}
-	return rq.Server.KMS.Transit.ReadKey(rq.Call, rq.KeyRef(), r)
+	return rq.Server.KMS.Transit.ReadKey(rq.Call, keyRef(rq), r)
 }
 
 // versions returns the versions that the query selects.
@@ -75,7 +75,7 @@ func splitReadOnly(text []byte) ([]byte, readback.ReadOnly, error) {
 
 // configKey changes a key's settings. A read-only field gets a warning only if the key has another value.
 func configKey(rq *rest.Request, in *wire.KeyConfigRequest, readOnly readback.ReadOnly) (transit.KeyInfo, error) {
-	key, err := rq.Server.KMS.Transit.ConfigKey(rq.Context(), rq.Call, rq.KeyRef(), *in)
+	key, err := rq.Server.KMS.Transit.ConfigKey(rq.Context(), rq.Call, keyRef(rq), *in)
 	if err != nil {
 		return key, err
 	}
@@ -120,7 +120,7 @@ func deleteKey(rq *rest.Request, q *deleteKeyQuery, _ *rest.Nothing) (rest.Nothi
 	if q.Undelete.SwitchedOn() {
 		least = transit.DefaultGrace
 	}
-	return rest.Nothing{}, rq.Server.KMS.Transit.DeleteKey(rq.Context(), rq.Call, rq.KeyRef(), grace, least)
+	return rest.Nothing{}, rq.Server.KMS.Transit.DeleteKey(rq.Context(), rq.Call, keyRef(rq), grace, least)
 }
 
 type exportQuery struct {
@@ -132,7 +132,7 @@ type exportQuery struct {
 func export(rq *rest.Request, q *exportQuery, _ *rest.Nothing) (*wire.KeyExport, error) {
 	chains := rq.Vars["kind"] == wire.ExportCertificateChain
 	if rq.Vars["kind"] != wire.ExportPublicKey && !chains {
-		return nil, rq.Server.KMS.Transit.ExportKey(rq.Call, rq.KeyRef(), rq.Vars["kind"])
+		return nil, rq.Server.KMS.Transit.ExportKey(rq.Call, keyRef(rq), rq.Vars["kind"])
 	}
 	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch, Context: contextOf(q.Context)}
 	format := q.Format.Text()
@@ -155,9 +155,9 @@ func export(rq *rest.Request, q *exportQuery, _ *rest.Nothing) (*wire.KeyExport,
 		rq.Warnings().Warn("Endpoint ignored format and context: a certificate chain is PEM, and derived keys have none")
 	}
 	if chains {
-		return rq.Server.KMS.Transit.ExportCertificates(rq.Call, rq.KeyRef(), r)
+		return rq.Server.KMS.Transit.ExportCertificates(rq.Call, keyRef(rq), r)
 	}
-	k, err := rq.Server.KMS.Transit.ExportPublicKey(rq.Call, rq.KeyRef(), r)
+	k, err := rq.Server.KMS.Transit.ExportPublicKey(rq.Call, keyRef(rq), r)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func checkExportFormat(format string) error {
 }
 
 func backupKey(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
-	return rest.Nothing{}, rq.Server.KMS.Transit.ExportKey(rq.Call, rq.KeyRef(), "")
+	return rest.Nothing{}, rq.Server.KMS.Transit.ExportKey(rq.Call, keyRef(rq), "")
 }
 
 func wrappingKey(rq *rest.Request, _ *rest.Nothing) (*wire.WrappingKey, error) {

@@ -1,9 +1,12 @@
 package transitapi
 
 import (
+	"context"
+
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // Advice for a client whose body is too large.
@@ -68,7 +71,7 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Describe a key.", Handler: keyData(rest.HandleQuery(readKey))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}", Operation: "transit/keys/create",
 			Vault: true, Timeout: rest.LongTimeout,
-			Summary: "Create a key.", Handler: keyData(rest.WriteNamed(k.Transit.CreateKey))},
+			Summary: "Create a key.", Handler: keyData(writeOnKey(k.Transit.CreateKey))},
 		{Methods: "DELETE", Path: "{mount}/keys/{name}", Operation: "transit/keys/delete",
 			Vault: true, Body: rest.ControlBody,
 			Summary: "Delete a key, if its settings allow it. The key is destroyed after the grace period.",
@@ -77,35 +80,35 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Change a key's settings.", Handler: keyData(rest.HandlePrepared(splitReadOnly, configKey))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/rotate", Operation: "transit/keys/rotate",
 			Vault: true, Timeout: rest.LongTimeout,
-			Summary: "Add a version to a key.", Handler: keyData(rest.Trigger(k.Transit.RotateKey))},
+			Summary: "Add a version to a key.", Handler: keyData(triggerOnKey(k.Transit.RotateKey))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/import", Operation: "transit/keys/import",
 			Vault: true, Timeout: rest.LongTimeout,
-			Summary: "Import an externally generated key.", Handler: keyData(rest.WriteNamed(k.Transit.ImportKey))},
+			Summary: "Import an externally generated key.", Handler: keyData(writeOnKey(k.Transit.ImportKey))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/import_version", Operation: "transit/keys/import-version",
 			Vault: true, Timeout: rest.LongTimeout,
 			Summary: "Import a new version of an imported key.",
-			Handler: keyData(rest.WriteNamed(k.Transit.ImportKeyVersion))},
+			Handler: keyData(writeOnKey(k.Transit.ImportKeyVersion))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/csr", Operation: "transit/keys/csr",
 			Vault: true, Effect: rest.NoWrite,
-			Summary: "Sign a certificate request for a key version.", Handler: rest.WriteNamed(k.Transit.SignCSR)},
+			Summary: "Sign a certificate request for a key version.", Handler: writeOnKey(k.Transit.SignCSR)},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/set-certificate", Operation: "transit/keys/set-certificate",
 			Vault:   true,
-			Summary: "Store the certificate chain of a key version.", Handler: rest.WriteNamed(k.Transit.SetCertificate)},
+			Summary: "Store the certificate chain of a key version.", Handler: writeOnKey(k.Transit.SetCertificate)},
 		{Methods: "GET", Path: "{mount}/keys/{name}/openpgp", Operation: "transit/keys/read-openpgp",
-			Summary: "Read the OpenPGP certificates of a key.", Handler: rest.ReadNamed(k.Transit.ReadOpenPGP)},
+			Summary: "Read the OpenPGP certificates of a key.", Handler: readOnKey(k.Transit.ReadOpenPGP)},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/openpgp", Operation: "transit/keys/set-openpgp",
-			Summary: "Store or update an OpenPGP certificate of a key.", Handler: rest.WriteNamed(k.Transit.SetOpenPGP)},
+			Summary: "Store or update an OpenPGP certificate of a key.", Handler: writeOnKey(k.Transit.SetOpenPGP)},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/openpgp/revoke", Operation: "transit/keys/revoke-openpgp",
 			Summary: "Permanently revoke the OpenPGP certificate of a key version.",
-			Handler: rest.WriteNamed(k.Transit.RevokeOpenPGP)},
+			Handler: writeOnKey(k.Transit.RevokeOpenPGP)},
 		{Methods: "POST PUT", Path: "{mount}/restore", Operation: "transit/restore",
 			Vault: true, Body: rest.DataBody, Timeout: rest.LongTimeout,
 			Summary: "Restore a key backup of Vault or OpenBao under the name that it has there.",
-			Handler: keyData(rest.WriteNamed(k.Transit.RestoreKey))},
+			Handler: keyData(writeOnKey(k.Transit.RestoreKey))},
 		{Methods: "POST PUT", Path: "{mount}/restore/{name}", Operation: "transit/restore",
 			Vault: true, Body: rest.DataBody, Timeout: rest.LongTimeout,
 			Summary: "Restore a key backup of Vault or OpenBao under the given name.",
-			Handler: keyData(rest.WriteNamed(k.Transit.RestoreKey))},
+			Handler: keyData(writeOnKey(k.Transit.RestoreKey))},
 		{Methods: "GET", Path: "{mount}/config/keys", Operation: "transit/config/read", Vault: true,
 			Summary: "Read the settings shared by all keys of a mount.", Handler: rest.ReadNamed(k.Transit.ReadMountConfig)},
 		{Methods: "POST PUT", Path: "{mount}/config/keys", Operation: "transit/config/write", Vault: true,
@@ -116,13 +119,13 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Vault: true, Timeout: rest.LongTimeout, Effect: rest.MayWrite,
 			Summary: "Read the public key used to wrap keys for import.", Handler: rest.Handle(wrappingKey)},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/undelete", Operation: "transit/keys/undelete", Vault: true,
-			Summary: "Recover a deleted key.", Handler: keyData(rest.Trigger(k.Transit.UndeleteKey))},
+			Summary: "Recover a deleted key.", Handler: keyData(triggerOnKey(k.Transit.UndeleteKey))},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/state", Operation: "transit/keys/state",
 			Summary: "Change the state of a key version. Destroying needs sudo.",
-			Handler: keyData(rest.WriteNamed(k.Transit.SetKeyState)).Requiring("version", "state")},
+			Handler: keyData(writeOnKey(k.Transit.SetKeyState)).Requiring("version", "state")},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/trim", Operation: "transit/keys/trim", Vault: true,
 			Summary: "Permanently erase the oldest versions of a key.",
-			Handler: keyData(rest.WriteNamed(k.Transit.TrimKey))},
+			Handler: keyData(writeOnKey(k.Transit.TrimKey))},
 		{Methods: "POST PUT", Path: "{mount}/random", Operation: "transit/random", Vault: true, Effect: rest.NoWrite,
 			Summary: "Generate random bytes.", Handler: rest.Batched[wire.RandomData, wire.RandomResult](random)},
 		{Methods: "POST PUT", Path: "{mount}/random/{bytes}", Operation: "transit/random",
@@ -156,4 +159,32 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 func failable[Data, Result, Req any](do func(rq *rest.Request, in *Req) (any, error)) rest.Handler {
 	return rest.Batched[Data, Result](do).Or(rest.ResponseOf[wire.BatchData[Result]]().When("default",
 		"If items of a batch fail, the status is 400 (200 for a rewrap), or the `partial_failure_response_code`."))
+}
+
+// keyRef returns the key that the request's path names.
+func keyRef(rq *rest.Request) transit.KeyRef {
+	return transit.KeyRef{Mount: rq.Vars["mount"], Name: rq.Vars["name"]}
+}
+
+// readOnKey is like [rest.ReadNamed], for a method that takes a key.
+func readOnKey[Resp any](method func(*kms.Call, transit.KeyRef) (Resp, error)) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, _ *rest.Nothing) (Resp, error) {
+		return method(rq.Call, keyRef(rq))
+	})
+}
+
+// writeOnKey is like [rest.WriteNamed], for a method that takes a key.
+func writeOnKey[Req, Resp any](
+	method func(context.Context, *kms.Call, transit.KeyRef, Req) (Resp, error),
+) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, in *Req) (Resp, error) {
+		return method(rq.Context(), rq.Call, keyRef(rq), *in)
+	})
+}
+
+// triggerOnKey is like [rest.Trigger], for a method that takes a key.
+func triggerOnKey[Resp any](method func(context.Context, *kms.Call, transit.KeyRef) (Resp, error)) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, _ *struct{}) (Resp, error) {
+		return method(rq.Context(), rq.Call, keyRef(rq))
+	})
 }

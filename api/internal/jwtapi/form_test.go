@@ -1,12 +1,15 @@
-package rest
+package jwtapi
 
 import (
 	"encoding/base64"
+	"errors"
 	"maps"
 	"net/url"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/signet-kms/signet/api/internal/rest"
 )
 
 func TestForms(t *testing.T) {
@@ -26,18 +29,18 @@ func TestForms(t *testing.T) {
 		"token=a=b":                 {map[string]string{"token": "a=b"}, nil},
 		"token=a;token_type_hint=b": {map[string]string{"token": "a;token_type_hint=b"}, nil},
 		"token":                     {map[string]string{}, nil},
-		"token=a&token=a":           {nil, ErrFormDuplicate},
-		"token=&token=a":            {nil, ErrFormDuplicate},
-		"token=a&%74oken=b":         {nil, ErrFormDuplicate},
-		"x=1&token=a&x=2":           {nil, ErrFormDuplicate},
-		"token=%zz":                 {nil, ErrFormSyntax},
-		"token=%4":                  {nil, ErrFormSyntax},
-		"token=%ff":                 {nil, ErrFormSyntax},
-		"=a":                        {nil, ErrFormSyntax},
+		"token=a&token=a":           {nil, errFormDuplicate},
+		"token=&token=a":            {nil, errFormDuplicate},
+		"token=a&%74oken=b":         {nil, errFormDuplicate},
+		"x=1&token=a&x=2":           {nil, errFormDuplicate},
+		"token=%zz":                 {nil, rest.ErrFormSyntax},
+		"token=%4":                  {nil, rest.ErrFormSyntax},
+		"token=%ff":                 {nil, rest.ErrFormSyntax},
+		"=a":                        {nil, rest.ErrFormSyntax},
 		many:                        {nil, errFormTooLong},
 	} {
-		got, err := ParseForm(body)
-		if err != want.err || !maps.Equal(got, want.form) {
+		got, err := parseForm(body)
+		if !errors.Is(err, want.err) || !maps.Equal(got, want.form) {
 			t.Errorf("%.40q: %v %v", body, got, err)
 		}
 	}
@@ -48,7 +51,7 @@ func FuzzForm(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
-		form, err := ParseForm(body)
+		form, err := parseForm(body)
 		if err != nil {
 			if form != nil {
 				t.Fatal("got both a form and an error")
@@ -62,7 +65,7 @@ func FuzzForm(f *testing.F) {
 			}
 			values.Set(name, value)
 		}
-		again, err := ParseForm(values.Encode())
+		again, err := parseForm(values.Encode())
 		if err != nil || !maps.Equal(again, form) {
 			t.Fatalf("%v, and then %v %v", form, again, err)
 		}
@@ -78,14 +81,17 @@ func TestBasicCredentials(t *testing.T) {
 	t.Parallel()
 	encode := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
 	for text, want := range map[string][2]string{
-		encode("id:secret"): {"id", "secret"}, encode("i%3Ad:s+s%2B"): {"i:d", "s s+"}, encode("id:"): {"id", ""}, encode("id:a:b"): {"id", "a:b"},
+		encode("id:secret"): {"id", "secret"}, encode("i%3Ad:s+s%2B"): {"i:d", "s s+"},
+		encode("id:"): {"id", ""}, encode("id:a:b"): {"id", "a:b"},
 	} {
 		if id, secret, err := basicCredentials(text); err != nil || id != want[0] || secret != want[1] {
 			t.Errorf("%q: %q %q %v", text, id, secret, err)
 		}
 	}
-	for _, text := range []string{"", "%", encode("id"), encode(":secret"), encode("%zz:secret"), encode("id:%"), "aWQ6c2VjcmV0=="} {
-		if _, _, err := basicCredentials(text); err != errBasic {
+	for _, text := range []string{
+		"", "%", encode("id"), encode(":secret"), encode("%zz:secret"), encode("id:%"), "aWQ6c2VjcmV0==",
+	} {
+		if _, _, err := basicCredentials(text); !errors.Is(err, errBasic) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
