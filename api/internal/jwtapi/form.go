@@ -136,7 +136,8 @@ func cutResources(body string) (remainder string, values map[string][]string, er
 			return "", nil, err
 		case value == "" || slices.Contains(values[name], value):
 		case len(values[name]) == maxResources:
-			return "", nil, errs.Errorf(errs.InvalidTarget, "resource is given too often: a token has at most %d audiences", maxResources)
+			return "", nil, errs.Errorf(errs.InvalidTarget,
+				"resource is given too often: a token has at most %d audiences", maxResources)
 		default:
 			values[name] = append(values[name], value)
 		}
@@ -154,7 +155,8 @@ func nameRepeated(err error, body string) error {
 		name, _, _ := strings.Cut(pair, "=")
 		switch {
 		case seen[name] && name == "scope":
-			return errs.Rephrase(errFormDuplicate, "the parameter 'scope' is given more than once: send it once, with spaces between the scopes")
+			return errs.Rephrase(errFormDuplicate,
+				"the parameter 'scope' is given more than once: send it once, with spaces between the scopes")
 		case seen[name] && oauthParameter(name) != "" && rest.SafeToEcho(name):
 			return errs.Errorf(errFormDuplicate, "the parameter '%s' is given more than once", name)
 		case len(seen) > maxFormFields:
@@ -186,9 +188,11 @@ func checkOAuthQuery(rawQuery string) error {
 	for pair := range strings.FieldsFuncSeq(rawQuery, func(r rune) bool { return r == '&' || r == ';' || r == '?' }) {
 		name, _, _ := strings.Cut(pair, "=")
 		name, _ = url.QueryUnescape(name) // a malformed name becomes "", which is unknown
-		if name = oauthParameter(name); name != "" {
+		name = oauthParameter(name)
+		if name != "" {
 			return errs.Errorf(errs.BadRequest,
-				"the parameter '%s' belongs in the body, not in the URL, which proxies log (RFC 6749, section 2.3.1)", name)
+				"the parameter '%s' belongs in the body, not in the URL, which proxies log (RFC 6749, section 2.3.1)",
+				name)
 		}
 	}
 	return nil

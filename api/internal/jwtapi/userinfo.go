@@ -26,7 +26,8 @@ func userInfoRequest(rq *rest.Request) (q jwt.UserInfoRequest, err error) {
 	if rq.HTTP.URL.Query().Has("access_token") {
 		return q, errTokenInQuery
 	}
-	if q.Token, q.Proof, q.Presented = accessToken(rq); q.Proof != nil {
+	q.Token, q.Proof, q.Presented = accessToken(rq)
+	if q.Proof != nil {
 		q.Proof.Method = rq.HTTP.Method
 	}
 	if rq.HTTP.Method != http.MethodPost || !rest.HasFormType(rq.HTTP) {

@@ -6,21 +6,6 @@ import (
 	"time"
 )
 
-// beforeBody runs between authentication and reading the body. It refuses to read the body of a
-// caller who has no capability on the path.
-func (rq *Request) beforeBody() error {
-	switch {
-	case rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody:
-		if rq.Route.HandledAsWrite() {
-			rq.ClearReadDeadline()
-		}
-	case rq.Route.Body == NoBody: // the route ignores the body, but net/http still reads it, so keep the read deadline
-	case rq.Call != nil && rq.keptBody == nil:
-		return rq.Server.KMS.Core.CheckPath(rq.Call, rq.Route.Operation)
-	}
-	return nil
-}
-
 // Limits on draining, which reads and discards the rest of a refused request's body. Many clients
 // read the response only after sending the whole body, so they would miss the error if we closed
 // the connection during the upload. Sizes are in bytes.
@@ -43,7 +28,7 @@ const (
 // drain delays that reset, because curl 7.88 drops a response body that arrives together with a
 // reset.
 func (rq *Request) AbandonBody() {
-	if rq.bodyRead || rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody {
+	if rq.bodyRead || !rq.hasBody() {
 		return
 	}
 	if n := rq.HTTP.ContentLength; rq.HTTP.ProtoMajor != 1 {
@@ -54,7 +39,7 @@ func (rq *Request) AbandonBody() {
 	}
 }
 
-// drain discards the rest of the body after the response, if abandonBody requested it.
+// drain discards the rest of the body after the response, if AbandonBody requested it.
 func (rq *Request) drain() {
 	if !rq.needsDrain {
 		return

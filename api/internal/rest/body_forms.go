@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-var errJSONInString = errors.New("the JSON in the string is invalid, or has an unknown field or a value of the wrong type")
+var errJSONInString = errors.New(
+	"the JSON in the string is invalid, or has an unknown field or a value of the wrong type")
 
 // weakJSON reads plain Go booleans, lists, maps, and structs in the forms that the types of package wire accept. On
 // Signet's own paths it rejects "", which may come from an unset variable, and would lift a limit or a check.
@@ -79,14 +80,18 @@ func decodeOtherForm(raw jsontext.Value, to any, own bool) error {
 	case *map[string]string:
 		return (*wire.Map)(to).UnmarshalJSON(raw)
 	case *[]string:
-		if *to = wire.ParseList(string(content)); raw.Kind() != '"' || len(*to) == 0 || wire.MayBeOneValue(string(content)) {
+		*to = wire.ParseList(string(content))
+		if raw.Kind() != '"' || len(*to) == 0 || wire.MayBeOneValue(string(content)) {
 			return wire.ErrWantArray
 		}
 		return nil
 	}
+
+	isContainer := content.Kind() == '{' || content.Kind() == '['
 	if t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Struct && content.Kind() == '{' {
-		content = bytes.Join([][]byte{{'['}, content, {']'}}, nil) // the vault command sends a list only for several items
-	} else if raw.Kind() != '"' || content.Kind() != '{' && content.Kind() != '[' {
+		// The vault command sends a list only for several items.
+		content = bytes.Join([][]byte{{'['}, content, {']'}}, nil)
+	} else if raw.Kind() != '"' || !isContainer {
 		return wrongType
 	}
 	// Unknown fields are rejected on every path, because the warning about them doesn't look inside strings.

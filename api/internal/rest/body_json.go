@@ -23,7 +23,8 @@ const maxJSONDepth = 64 // maximum nesting depth of JSON
 
 var (
 	errNotObject = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
-	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
+	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON,
+		"the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
 )
 
 // ByteOrderMark may precede a body.
@@ -101,7 +102,8 @@ func notObject(body []byte) error {
 	case err != nil || body[0] == '"' || body[0] == '[' || savedtext.DescribeJSONError(text) == "":
 		return errNotObject
 	}
-	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON,
+		errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
 }
 
 // badBody converts a decoding error into one that names the field and its expected type. It never
@@ -115,7 +117,8 @@ func badBody(err error, body []byte) error {
 	if errors.As(err, &semantic) {
 		where := string(semantic.JSONPointer)
 		if errors.Is(err, json.ErrUnknownName) {
-			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this endpoint rejects unknown fields")
+			return errs.New(http.StatusBadRequest, wire.UnknownField,
+				"unknown field "+kms.Quote(where)+"; this endpoint rejects unknown fields")
 		}
 		why := "wrong type" + wantedType(semantic.GoType)
 		for _, want := range wireErrors {
@@ -126,7 +129,8 @@ func badBody(err error, body []byte) error {
 		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
 	}
 	if errors.Is(err, jsontext.ErrDuplicateName) {
-		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.DescribeDuplicateName(body))
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON,
+			"the body names a field twice: "+savedtext.DescribeDuplicateName(body))
 	}
 	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
 }
@@ -192,8 +196,9 @@ func wantedType(t reflect.Type) string {
 }
 
 var wireErrors = []error{
-	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
-	wire.ErrWantBoundClaims, errJSONInString,
+	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool,
+	wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap,
+	wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues, wire.ErrWantBoundClaims, errJSONInString,
 }
 
 // TooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.

@@ -53,17 +53,19 @@ type body struct {
 	counted  bool // rate limits have counted its items, so a retry of the request must not
 }
 
-// readBody reads the body within the route's limit. The caller must call drop on the result.
-func (rq *Request) readBody(from *budget) (*body, error) {
-	r, limit := rq.HTTP, max(rq.Route.Body, 0)
+// receiveBody reads the body within the route's limit. The caller must call drop on the result.
+func (rq *Request) receiveBody(from *budget) (*body, error) {
+	r := rq.HTTP
+	limit := max(rq.Route.Body, 0)
 	if r.ContentLength > limit {
 		return nil, rq.Route.tooLarge()
 	}
 	if r.ContentLength > smallBody {
 		rq.extendDeadlines()
 	}
+
 	b := tinyBuffers.Get().(*body)
-	b.buf, b.reserved, b.from, b.by = b.buf[:0], 0, nil, rq.holders()
+	*b = body{buf: b.buf[:0], by: rq.holders()}
 	for {
 		if int64(len(b.buf)) == b.reserved {
 			if !b.reserve(b.step(r.ContentLength), from, r.ContentLength <= block) {
@@ -75,6 +77,7 @@ func (rq *Request) readBody(from *budget) (*body, error) {
 			}
 			b = b.grow()
 		}
+
 		n, err := r.Body.Read(b.buf[len(b.buf):b.reserved])
 		b.buf = b.buf[:len(b.buf)+n]
 		switch {
@@ -119,7 +122,8 @@ func (b *body) reserve(step int64, of *budget, small bool) bool {
 	before := int64(0) // bytes already reserved in the small pool, which must move to the large one
 	if b.from != &of.large {
 		if small && b.reserved+step <= block && of.small.acquire(step, b.by) {
-			b.from, b.reserved = &of.small, b.reserved+step
+			b.from = &of.small
+			b.reserved += step
 			return true
 		}
 		before = b.reserved
@@ -130,7 +134,8 @@ func (b *body) reserve(step int64, of *budget, small bool) bool {
 	if before != 0 {
 		of.small.release(before, b.by)
 	}
-	b.from, b.reserved = &of.large, b.reserved+step
+	b.from = &of.large
+	b.reserved += step
 	return true
 }
 
@@ -147,7 +152,7 @@ func (b *body) grow() *body {
 		return b
 	}
 	larger := buffers.Get().(*body)
-	larger.buf, larger.reserved, larger.from, larger.by = append(larger.buf[:0], b.buf...), b.reserved, b.from, b.by
+	*larger = body{buf: append(larger.buf[:0], b.buf...), reserved: b.reserved, from: b.from, by: b.by}
 	b.reserved = 0
 	b.drop()
 	return larger
@@ -180,33 +185,45 @@ func (rq *Request) ClearReadDeadline() {
 func (rq *Request) extendDeadlines() {
 	if !rq.extended {
 		rq.extended = true
-		control, until := http.NewResponseController(rq.W), time.Now().Add(largeBodyTime)
+		control := http.NewResponseController(rq.W)
+		until := time.Now().Add(largeBodyTime)
 		_ = control.SetReadDeadline(until)
 		_ = control.SetWriteDeadline(until.Add(WriteTimeout))
 	}
 }
 
-// body reads the request body. If the server is retrying the request, it returns the body that the
-// first attempt read.
+// body reads the request body, or returns the one that an earlier attempt has kept. A body can take a minute to arrive,
+// so it then authenticates the caller again (invariant 7: access is checked again at the end of a request).
 func (rq *Request) body(from *budget) (*body, error) {
 	if rq.keptBody != nil {
 		return rq.keptBody, nil
 	}
-	b, err := rq.readBody(from)
+
+	b, err := rq.receiveBody(from)
 	if err != nil {
 		return nil, err
 	}
-	b.counted = false // bodies are pooled
-	if rq.Route.HandledAsWrite() || rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest {
+	if rq.mayBeRetried() {
 		rq.keptBody = b
 	}
-	if rq.Call != nil { // authenticate again: the caller's token may have become invalid while the body was arriving
-		if err := rq.Server.KMS.Core.Reauthenticate(rq.Call); err != nil {
-			rq.releaseBody(b)
-			return nil, err
-		}
+
+	if rq.Call == nil {
+		return b, nil
+	}
+	if err := rq.Server.KMS.Core.Reauthenticate(rq.Call); err != nil {
+		rq.releaseBody(b)
+		return nil, err
 	}
 	return b, nil
+}
+
+// mayBeRetried reports whether the server may attempt the request again. A write can lose a race on any node, but other
+// requests are retried only if they ran on a state that may be stale.
+func (rq *Request) mayBeRetried() bool {
+	if rq.Route.HandledAsWrite() {
+		return true
+	}
+	return rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest
 }
 
 // releaseBody frees a decoded body, unless it is retained for a retry.

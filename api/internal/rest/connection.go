@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Connection is what the listener knows of a connection. Its exported fields must not change once a request has been read.
+// Connection is what the listener knows of a connection. Its exported fields must not change once a request has
+// been read.
 type Connection struct {
 	// HealthOnly marks a connection that exceeds the connection limit. It serves one request, which must
 	// be a health check.
@@ -51,7 +52,7 @@ func (rq *Request) checkHealthOnly() error {
 	return errTooManyConnections
 }
 
-// pinConnection makes releaseClient leave the connection open after a node-local request.
+// pinConnection makes closeIfNotServing leave the connection open after a node-local request.
 func (rq *Request) pinConnection() {
 	if rq.Route.NodeLocal {
 		now := time.Now()
@@ -59,16 +60,17 @@ func (rq *Request) pinConnection() {
 	}
 }
 
-// releaseClient closes the connection after an error response which shows that this node has stopped serving. A TCP load
-// balancer moves only new connections, so a busy client would otherwise stay here for as long as the fault lasts.
+// closeIfNotServing closes the connection after an error response which shows that this node has stopped serving.
+// A TCP load balancer moves only new connections, so a busy client would otherwise stay here while the fault lasts.
 // Over HTTP/2 the header becomes a GOAWAY, which lets the connection's other requests finish.
 //
 // A pinned connection stays open for as long as it would have without the failed request.
-func (rq *Request) releaseClient(status int, code wire.Code) {
+func (rq *Request) closeIfNotServing(status int, code wire.Code) {
 	switch code {
 	case wire.Sealed, wire.NotInitialized, wire.NoLease, wire.NoLeader, wire.AuditUnavailable:
 		pinnedAt := connectionOf(rq.HTTP).pinnedAt.Load()
-		if status == http.StatusServiceUnavailable && (pinnedAt == nil || time.Since(*pinnedAt) > idleTimeout) {
+		pinned := pinnedAt != nil && time.Since(*pinnedAt) <= idleTimeout
+		if status == http.StatusServiceUnavailable && !pinned {
 			rq.W.Header().Set("Connection", "close")
 		}
 	}
@@ -91,7 +93,8 @@ func IgnoringHalfClose(r *http.Request, window time.Duration) (context.Context, 
 	began := time.Now()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	if r.Context().Err() == nil {
-		context.AfterFunc(r.Context(), func() { // AfterFunc's stop function is not needed, because r's context ends when the handler returns
+		// AfterFunc's stop function is not needed, because r's context ends when the handler returns.
+		context.AfterFunc(r.Context(), func() {
 			if time.Since(began) >= window {
 				cancel()
 			}

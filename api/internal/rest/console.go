@@ -24,9 +24,11 @@ const sessionCookiePrefix = "__Host-signet-"
 // Browsers share cookies between the ports of a host. The cookie's name therefore depends on the cluster
 // and the port, and the header repeats it.
 func SplitSessionToken(w http.ResponseWriter, r *http.Request, token, clusterID string, life time.Duration) string {
-	mask, masked := make([]byte, len(token)), []byte(token)
+	mask := make([]byte, len(token))
+	masked := []byte(token)
 	_, _ = rand.Read(mask) // never fails; crypto/rand crashes the process instead
 	subtle.XORBytes(masked, masked, mask)
+
 	sum := sha256.Sum256([]byte(clusterID + " " + r.Host))
 	name := hex.EncodeToString(sum[:6])
 	setSessionCookie(w, name, base64.RawURLEncoding.EncodeToString(masked), int(life/time.Second))
@@ -36,14 +38,16 @@ func SplitSessionToken(w http.ResponseWriter, r *http.Request, token, clusterID 
 // SessionTokenOf returns the token of a request's halves. It returns "" if one is missing or malformed, or if
 // the browser says that another origin sent the request.
 func SessionTokenOf(r *http.Request) string {
-	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "same-origin" {
+	if fromAnotherOrigin(r) {
 		return ""
 	}
+
 	name, half, _ := strings.Cut(r.Header.Get(wire.HeaderSession), ".")
 	cookie, err := r.Cookie(sessionCookiePrefix + name)
 	if err != nil {
 		return ""
 	}
+
 	mask, maskErr := base64.RawURLEncoding.DecodeString(half)
 	token, err := base64.RawURLEncoding.DecodeString(cookie.Value)
 	if maskErr != nil || err != nil || len(mask) != len(token) {
@@ -51,6 +55,13 @@ func SessionTokenOf(r *http.Request) string {
 	}
 	subtle.XORBytes(token, token, mask)
 	return string(token)
+}
+
+// fromAnotherOrigin reports whether the browser says that the console's own page didn't send the request. Another page
+// must not act with a session's policies (invariant 2: nothing happens without a policy check).
+func fromAnotherOrigin(r *http.Request) bool {
+	site := r.Header.Get("Sec-Fetch-Site")
+	return site != "" && site != "same-origin"
 }
 
 // DeleteSessionCookie makes the browser delete the cookie of the request's session.
@@ -62,14 +73,29 @@ func DeleteSessionCookie(w http.ResponseWriter, r *http.Request) {
 
 func setSessionCookie(w http.ResponseWriter, name, value string, maxAge int) {
 	http.SetCookie(w, &http.Cookie{
-		Name: sessionCookiePrefix + name, Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name:     sessionCookiePrefix + name,
+		Value:    value,
+		Path:     "/",
+		MaxAge:   maxAge,
+		Secure:   true,
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
 	})
 }
 
-// isForConsole reports whether the console answers the request. It also gets a browser that asks for
-// the root, where other clients get a 404.
+// isForConsole reports whether the console's static files handle the request. They need no token, so this must match no
+// path of the API (invariant 2: nothing happens without a policy check).
 func (rq *Request) isForConsole() bool {
+	if rq.Server.Config.Console == nil {
+		return false
+	}
+
 	path := rq.HTTP.URL.Path
-	return rq.Server.Config.Console != nil && (path == "/ui" || strings.HasPrefix(path, "/ui/") || path == "/" && strings.HasPrefix(rq.HTTP.Header.Get("Accept"), "text/html")) &&
-		(!rq.Server.Config.LoopbackOnly || loopbackHost(rq.HTTP.Host)) && rq.checkHealthOnly() == nil
+	belowUI := path == "/ui" || strings.HasPrefix(path, "/ui/")
+	browserAtRoot := path == "/" && strings.HasPrefix(rq.HTTP.Header.Get("Accept"), "text/html")
+	if !belowUI && !browserAtRoot {
+		return false
+	}
+
+	return rq.Server.acceptsHost(rq.HTTP.Host) && rq.checkHealthOnly() == nil
 }

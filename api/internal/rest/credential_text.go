@@ -10,7 +10,7 @@ import (
 )
 
 // These functions extract a credential from stray text around it, such as a header name or the rest of
-// a file. Only pastedCredential, which searches nothing, serves to authenticate a caller.
+// a file. Only PastedCredential, which searches nothing, serves to authenticate a caller.
 //
 // Revoking an unknown credential succeeds, in both RFC 7009 and Vault. Without the extraction, a
 // badly pasted credential would be reported as revoked but stay valid.
@@ -89,6 +89,10 @@ func CredentialToRevoke(text string) string {
 // IsBareToken reports whether text has only the characters of a token, or is too long to search.
 func IsBareToken(text string) bool {
 	return len(text) > FormBody || !strings.ContainsFunc(text, func(r rune) bool {
-		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '-' || r == '_' || r == '.')
+		switch {
+		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9', r == '-', r == '_', r == '.':
+			return false
+		}
+		return true
 	})
 }

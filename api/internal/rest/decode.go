@@ -11,14 +11,17 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-var errBodyIsForm = errs.New(http.StatusBadRequest, wire.InvalidJSON, `the body is a form, not a JSON object: this endpoint takes only JSON, such as {"name": "value"}`)
+var errBodyIsForm = errs.New(http.StatusBadRequest, wire.InvalidJSON,
+	`the body is a form, not a JSON object: this endpoint takes only JSON, such as {"name": "value"}`)
 
 // decode reads the request body, if the route takes one, and decodes it into the given value.
 func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
-	if _, none := in.(*Nothing); none || rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody {
+	_, takesNothing := in.(*Nothing)
+	if takesNothing || !rq.hasBody() {
 		rq.warnOfBody()
 		return rq.idempotent(nil)
 	}
+
 	from := rq.Server.bodies
 	if rq.anonymous() {
 		from = rq.Server.publicBodies
@@ -28,37 +31,55 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 		return err
 	}
 	defer rq.releaseBody(b)
+
 	if err := rq.retainMemory(b); err != nil {
 		return err
 	}
 	if err := rq.idempotent(b.buf); err != nil {
 		return err
 	}
-	text := b.buf
-	if isForm(rq.HTTP, text) {
-		if !rq.Route.Vault {
-			return errBodyIsForm
-		}
-		if text, err = formToJSON(text); err != nil {
-			return err
-		}
-	}
-	if text, err = rewrite(text); err != nil {
+
+	text, err := rq.asJSON(b.buf)
+	if err != nil {
 		return err
 	}
+	text, err = rewrite(text)
+	if err != nil {
+		return err
+	}
+	if err := rq.decodeFields(text, in); err != nil {
+		return err
+	}
+
+	return rq.limitItems(b, in)
+}
+
+// asJSON converts a form to JSON on a Vault-compatible path, and rejects it on other paths.
+func (rq *Request) asJSON(body []byte) ([]byte, error) {
+	switch {
+	case !isForm(rq.HTTP, body):
+		return body, nil
+	case !rq.Route.Vault:
+		return nil, errBodyIsForm
+	}
+	return formToJSON(body)
+}
+
+// decodeFields decodes JSON into the given value, and warns of fields that have no effect.
+func (rq *Request) decodeFields(text []byte, in any) error {
 	warning, err := decodeJSON(text, in, !rq.Route.Vault, rq.Route.ResetValues)
-	err = listKnownFields(err, text, in)
+	if err != nil {
+		return listKnownFields(err, text, in)
+	}
+
 	if warning != "" {
 		rq.Warnings().Warn(warning)
 	}
-	if err == nil {
-		rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)
-		if rq.Call != nil {
-			rq.Call.Emptied = emptiedSettings(text, in)
-		}
-		err = rq.limitItems(b, in)
+	rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)
+	if rq.Call != nil {
+		rq.Call.Emptied = emptiedSettings(text, in)
 	}
-	return err
+	return nil
 }
 
 // idempotent passes the Idempotency-Key header to the call, along with the method, path, query and
@@ -71,6 +92,7 @@ func (rq *Request) idempotent(body []byte) error {
 	if len(keys) > 1 {
 		return ErrDuplicateIdempotencyKey
 	}
+
 	method := rq.Origin.Method
 	if method == http.MethodPut {
 		method = http.MethodPost
@@ -91,7 +113,8 @@ func nameLargestField(err error, request any) error {
 		return err
 	}
 	var fields map[string]jsontext.Value
-	if text, failed := json.Marshal(request); failed != nil || json.Unmarshal(text, &fields) != nil || len(fields) == 0 {
+	text, failed := json.Marshal(request)
+	if failed != nil || json.Unmarshal(text, &fields) != nil || len(fields) == 0 {
 		return err
 	}
 	largest := ""
@@ -100,5 +123,6 @@ func nameLargestField(err error, request any) error {
 			largest = name
 		}
 	}
-	return errs.Errorf(errs.BadRequest, "%v; the largest field of this request is '%s', with %d bytes", err, largest, len(fields[largest]))
+	return errs.Errorf(errs.BadRequest, "%v; the largest field of this request is '%s', with %d bytes",
+		err, largest, len(fields[largest]))
 }

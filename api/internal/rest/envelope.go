@@ -12,7 +12,9 @@ import (
 func (rq *Request) envelope(severities ...errs.Severity) *wire.Envelope[any] {
 	w := rq.Warnings()
 	return &wire.Envelope[any]{
-		RequestID: rq.Origin.RequestID, Warnings: w.Warned(severities...), WarningSubcodes: w.WarnedSubcodes(severities...),
+		RequestID:       rq.Origin.RequestID,
+		Warnings:        w.Warned(severities...),
+		WarningSubcodes: w.WarnedSubcodes(severities...),
 	}
 }
 

@@ -19,15 +19,19 @@ var (
 	errName = errs.New(http.StatusBadRequest, wire.BadPath, "invalid name in the path: use 1 to "+
 		"128 characters of a-z, A-Z, 0-9, '.', '_' and '-', starting with a letter or a digit; if the name "+
 		"looks right, check it for a space or an invisible character")
-	errNamespace = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header X-Vault-Namespace")
-	errHost      = errs.New(http.StatusForbidden, wire.BadRequest, "a development node accepts "+
+	errNamespace = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported,
+		"namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header "+
+			"X-Vault-Namespace")
+	errHost = errs.New(http.StatusForbidden, wire.BadRequest, "a development node accepts "+
 		"requests only for a loopback host name, such as 127.0.0.1 or localhost")
 	errOverloaded = errs.New(http.StatusServiceUnavailable, wire.Overloaded,
 		"too many large requests are in progress; try again shortly")
-	ErrBodyBroken              = errs.New(http.StatusBadRequest, wire.BadRequest, "the body ended early or could not be read")
+	ErrBodyBroken = errs.New(http.StatusBadRequest, wire.BadRequest,
+		"the body ended early or could not be read")
 	errLimit                   = errs.New(http.StatusBadRequest, wire.BadRequest, "limit is not a number")
-	ErrDuplicateIdempotencyKey = errs.New(http.StatusBadRequest, wire.BadRequest, "only one Idempotency-Key header is allowed")
-	errInternalMsg             = "internal error"
+	ErrDuplicateIdempotencyKey = errs.New(http.StatusBadRequest, wire.BadRequest,
+		"only one Idempotency-Key header is allowed")
+	errInternalMsg = "internal error"
 )
 
 // bodyTooLarge returns the error for a body that exceeds its route's limit, given in bytes.
@@ -36,7 +40,8 @@ func bodyTooLarge(limit int64) error {
 	if limit%(1<<20) == 0 {
 		size = fmt.Sprintf("%d MiB", limit>>20)
 	}
-	return errs.New(http.StatusRequestEntityTooLarge, wire.BodyTooLarge, "the body is too large: this endpoint accepts at most "+size)
+	return errs.New(http.StatusRequestEntityTooLarge, wire.BodyTooLarge,
+		"the body is too large: this endpoint accepts at most "+size)
 }
 
 // DescribeError returns the HTTP status, code and messages for err. Errors other than errs.Error
@@ -63,7 +68,8 @@ func describeInFull(err error) (status int, code wire.Code, texts []string) {
 	case code == wire.NotFound && errors.Is(err, errs.NotFound) && err.Error() == errs.NotFound.Error():
 		return status, code, []string{} // Vault clients read an empty list of errors as "not found"
 	case code == wire.TokenNotFound && strings.HasPrefix(err.Error(), errs.TokenNotFound.Error()):
-		return http.StatusForbidden, code, []string{err.Error()} // Vault's auth/token/lookup returns 403 for an unknown token
+		// Vault's auth/token/lookup returns 403 for an unknown token.
+		return http.StatusForbidden, code, []string{err.Error()}
 	case isVerbatim:
 		return status, code, []string{err.Error()}
 	case code == wire.InvalidToken:
@@ -107,14 +113,16 @@ func RetryAfter(status int, code wire.Code, err error) string {
 // fail writes an error response.
 func (rq *Request) fail(err error) {
 	status, code, texts := DescribeError(err)
-	rq.Outcome, rq.MustWrap = code, false
+	rq.Outcome = code
+	rq.MustWrap = false
 	if code == wire.Internal {
 		rq.Server.Log.Error("a request failed", "request_id", rq.Origin.RequestID, "error", err)
 	}
+
 	if after := RetryAfter(status, code, err); after != "" {
 		rq.W.Header().Set(wire.HeaderRetryAfter, after)
 	}
-	rq.releaseClient(status, code)
+	rq.closeIfNotServing(status, code)
 	rq.AbandonBody()
 
 	if rq.errorFormat != nil {
@@ -122,8 +130,12 @@ func (rq *Request) fail(err error) {
 		return
 	}
 	rq.WriteJSON(status, wire.ErrorBody{
-		Errors: texts, Code: code, Subcode: errs.Subcode(err), Field: errs.Field(err),
-		RequestID: rq.Origin.RequestID, Accessor: errs.Accessor(err),
+		Errors:    texts,
+		Code:      code,
+		Subcode:   errs.Subcode(err),
+		Field:     errs.Field(err),
+		RequestID: rq.Origin.RequestID,
+		Accessor:  errs.Accessor(err),
 	})
 }
 

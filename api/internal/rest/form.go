@@ -47,7 +47,8 @@ func formToJSON(body []byte) ([]byte, error) {
 	}
 	object := make(map[string]any, len(form))
 	for name, values := range form {
-		if object[name] = values; len(values) == 1 {
+		object[name] = values
+		if len(values) == 1 {
 			object[name] = values[0]
 		}
 	}

@@ -121,13 +121,16 @@ func HandlePrepared[Req, Found, Resp any](
 			return err
 		}
 		rq.warnOfQuery(&in)
+
 		out, err := do(rq, &in, found)
 		if err != nil {
 			return nameLargestField(err, &in)
 		}
+
 		rq.Reply(out)
 		return nil
 	}, ResponseOf[Resp]())
+
 	h.usesReply = true
 	if body := reflect.TypeFor[Req](); body != reflect.TypeFor[Nothing]() {
 		h.Body = body
@@ -152,7 +155,8 @@ func (h Handler) After(check func(rq *Request) error) Handler {
 // differ. Without that call it names them all.
 func WriteBack[Data, Req, Resp any](do func(rq *Request, in *Req) (Resp, error)) Handler {
 	split := func(text []byte) (body []byte, readOnly readback.ReadOnly, err error) {
-		if text = TrimJSON(text); len(text) == 0 || text[0] != '{' || TooDeep(text) {
+		text = TrimJSON(text)
+		if len(text) == 0 || text[0] != '{' || TooDeep(text) {
 			return text, nil, nil // DecodeJSON has the answer to these
 		}
 		if body, readOnly, err = readback.Split[Req, Data](text); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
@@ -37,46 +38,69 @@ type Proxies struct {
 }
 
 var (
-	errNotForwarded  = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For is missing, and this node has x_forwarded_for_reject_not_present: send the request through its proxy")
+	errNotForwarded = errs.New(http.StatusBadRequest, wire.BadRequest,
+		"X-Forwarded-For is missing, and this node has x_forwarded_for_reject_not_present: send the request "+
+			"through its proxy")
 	errUnlistedProxy = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For isn't accepted from this "+
 		"address: leave the header out, or add the address to the node's x_forwarded_for_authorized_addrs")
-	errTooFewHops      = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Forwarded-For has too few entries for the node's x_forwarded_for_hop_skips: the request has bypassed a proxy, or the setting is too high")
-	errBadHop          = errs.New(http.StatusBadRequest, wire.BadRequest, "the client's entry in X-Forwarded-For is not an IP address: check what the proxy sends, and the node's x_forwarded_for_hop_skips")
+	errTooFewHops = errs.New(http.StatusBadRequest, wire.BadRequest,
+		"X-Forwarded-For has too few entries for the node's x_forwarded_for_hop_skips: the request has "+
+			"bypassed a proxy, or the setting is too high")
+	errBadHop = errs.New(http.StatusBadRequest, wire.BadRequest,
+		"the client's entry in X-Forwarded-For is not an IP address: check what the proxy sends, and the "+
+			"node's x_forwarded_for_hop_skips")
 	errTwoCertificates = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate "+
 		"was sent twice: the proxy must replace it, not add to it")
-	errBadCertificate = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate cannot be read: check what the proxy sends, and the node's x_forwarded_for_client_cert_header_decoders")
+	errBadCertificate = errs.New(http.StatusBadRequest, wire.BadRequest,
+		"the header with the client's certificate cannot be read: check what the proxy sends, and the node's "+
+			"x_forwarded_for_client_cert_header_decoders")
 )
 
-// locateClient sets the address and the certificates of rq.Origin, from which every limit, bound and
-// record takes them. After an error, the address is the best one known.
-func (rq *Request) locateClient() (err error) {
-	r, o, p := rq.HTTP, &rq.Origin, &rq.Server.Config.Proxies
-	o.Remote = r.RemoteAddr
+// locateClient sets the address and the certificates of rq.Origin. After an error, the address is the best one known.
+//
+// Only a listed proxy may name another client, because audit records (invariant 1) and the access checks of invariant
+// 2, such as bound CIDRs and certificate logins, rely on these values.
+func (rq *Request) locateClient() error {
+	r := rq.HTTP
+	proxies := &rq.Server.Config.Proxies
+
 	peer := peerOf(r)
+	rq.Origin.Remote = r.RemoteAddr
 	if peer.IsValid() {
-		o.Remote = peer.String()
+		rq.Origin.Remote = peer.String()
 	}
-	lines := r.Header["X-Forwarded-For"]
-	switch listed := p.Authorized.Contains(peer); {
-	case lines == nil && p.RejectNotPresent:
+
+	forwarded := r.Header["X-Forwarded-For"] != nil
+	switch {
+	case !forwarded && proxies.RejectNotPresent:
 		return errNotForwarded
-	case lines != nil && !listed && p.RejectNotAuthorized:
+	case proxies.Authorized.Contains(peer):
+		return proxies.readClient(r.Header, &rq.Origin)
+	case forwarded && proxies.RejectNotAuthorized:
 		return errUnlistedProxy
-	case !listed:
-		if r.TLS != nil {
-			o.Certificates, o.CertificateAsked = r.TLS.PeerCertificates, rq.Server.Config.AsksForCertificates
-		}
-		return nil
-	case lines != nil:
+	}
+
+	if r.TLS != nil {
+		rq.Origin.Certificates = r.TLS.PeerCertificates
+		rq.Origin.CertificateAsked = rq.Server.Config.AsksForCertificates
+	}
+	return nil
+}
+
+// readClient takes the client's address and certificates from a listed proxy's headers. A certificate on the connection
+// is the proxy's own, and its clients must not log in with it.
+func (p *Proxies) readClient(h http.Header, origin *kms.Origin) error {
+	if lines := h["X-Forwarded-For"]; lines != nil {
 		client, err := forwardedClient(lines, p.HopSkips)
 		if err != nil {
 			return err
 		}
-		o.Remote = client.String()
+		origin.Remote = client.String()
 	}
-	// A certificate on this connection is the proxy's own, and its clients must not log in with it.
-	o.Certificates, err = p.forwardedChain(r.Header)
-	o.CertificateAsked = p.CertHeader != ""
+
+	chain, err := p.forwardedChain(h)
+	origin.Certificates = chain
+	origin.CertificateAsked = p.CertHeader != ""
 	return err
 }
 
@@ -90,14 +114,17 @@ func peerOf(r *http.Request) netip.Addr {
 // before it are the client's own claims, and are not read. An empty entry counts, because skipping it
 // would select such a claim.
 func forwardedClient(lines []string, skips int) (netip.Addr, error) {
-	entry, rest := "", ","+strings.Join(lines, ",")
+	entry := ""
+	rest := "," + strings.Join(lines, ",")
 	for i := 0; i <= skips; i++ {
 		comma := strings.LastIndexByte(rest, ',')
 		if comma < 0 {
 			return netip.Addr{}, errTooFewHops
 		}
-		rest, entry = rest[:comma], strings.TrimSpace(rest[comma+1:])
+		entry = strings.TrimSpace(rest[comma+1:])
+		rest = rest[:comma]
 	}
+
 	if strings.HasSuffix(entry, "]") {
 		entry += ":0"
 	}
@@ -121,11 +148,14 @@ func (p *Proxies) forwardedChain(h http.Header) ([]*x509.Certificate, error) {
 	case len(lines) == 0 || lines[0] == "":
 		return nil, nil
 	}
-	value, err := lines[0], error(nil)
+
+	value := lines[0]
 	for _, decode := range p.CertDecoders {
-		if value, err = decode(value); err != nil {
+		decoded, err := decode(value)
+		if err != nil {
 			return nil, errBadCertificate
 		}
+		value = decoded
 	}
 	chain, err := x509.ParseCertificates([]byte(value))
 	if err != nil || len(chain) == 0 {
@@ -145,7 +175,8 @@ type CertDecoder func(string) (string, error)
 
 // CertDecoderNamed returns the decoder that Vault calls URL, BASE64 or DER, or nil for another name.
 func CertDecoderNamed(name string) CertDecoder {
-	return map[string]CertDecoder{"URL": unescapeCertificates, "BASE64": decodeBase64List, "DER": pemToDER}[strings.ToUpper(name)]
+	decoders := map[string]CertDecoder{"URL": unescapeCertificates, "BASE64": decodeBase64List, "DER": pemToDER}
+	return decoders[strings.ToUpper(name)]
 }
 
 // unescapeCertificates undoes percent-encoding. Some proxies leave the "+" of base64 as it is, and others
@@ -186,22 +217,34 @@ func pemToDER(text string) (string, error) {
 }
 
 // relayHeaders show that a proxy or a web page sent a request on somebody else's behalf.
-var relayHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip", "Via", "Origin", "Sec-Fetch-Site"}
+var relayHeaders = []string{
+	"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip", "Via",
+	"Origin", "Sec-Fetch-Site",
+}
 
-// AtNode reports whether a request comes from a loopback address and shows no sign of a relay. A
-// listener on one particular IP address cannot be reached over loopback, so that address counts too.
+// AtNode reports whether a request comes straight from the node's own machine. Some routes then need no token, which is
+// an exception to invariant 2 (nothing happens without a policy check).
 //
-// A listed proxy never counts, whichever client it names. One that is not listed and leaves no trace
-// cannot be told from an operator; see Config.NoLocalCeremonies.
+// A listed proxy never counts, whichever client it names. One that is not listed and leaves no trace can't be told from
+// an operator; see Config.NoLocalCeremonies.
 func (s *Server) AtNode(r *http.Request) bool {
-	if s.ThroughProxy(r) || slices.ContainsFunc(relayHeaders, func(name string) bool { return r.Header[name] != nil }) {
+	if s.ThroughProxy(r) || looksRelayed(r) {
 		return false
 	}
-	if !r.ProtoAtLeast(1, 1) { // nginx relays in HTTP/1.0 unless told otherwise, and an operator's tools do not speak it
-		return false
-	}
-	addr := peerOf(r)
-	return (addr.IsLoopback() || addr.IsValid() && addr == s.Config.Listener.Addr().Unmap()) && s.addressedDirectly(r)
+	return s.isOwnAddress(peerOf(r)) && s.addressedDirectly(r)
+}
+
+func looksRelayed(r *http.Request) bool {
+	hasRelayHeader := slices.ContainsFunc(relayHeaders, func(name string) bool { return r.Header[name] != nil })
+	oldProtocol := !r.ProtoAtLeast(1, 1) // nginx relays in HTTP/1.0 by default, and operators' tools don't use it
+	return hasRelayHeader || oldProtocol
+}
+
+// isOwnAddress reports whether addr is on the node's machine. A listener on one particular IP address can't be reached
+// over loopback, so that address counts too.
+func (s *Server) isOwnAddress(addr netip.Addr) bool {
+	isListener := addr.IsValid() && addr == s.Config.Listener.Addr().Unmap()
+	return addr.IsLoopback() || isListener
 }
 
 // addressedDirectly reports whether a request's Host names this listener. HAProxy and TCP proxies pass
@@ -210,6 +253,7 @@ func (s *Server) addressedDirectly(r *http.Request) bool {
 	if loopbackHost(r.Host) {
 		return true // at any port, for an operator's ssh tunnel
 	}
+
 	host := url.URL{Host: r.Host}
 	port := host.Port()
 	switch {
@@ -222,6 +266,7 @@ func (s *Server) addressedDirectly(r *http.Request) bool {
 	if port != strconv.Itoa(int(s.Config.Listener.Port())) {
 		return false
 	}
+
 	if addr, err := netip.ParseAddr(host.Hostname()); err == nil {
 		return addr.IsUnspecified() || addr.Unmap().WithZone("") == s.Config.Listener.Addr().Unmap().WithZone("")
 	}

@@ -160,14 +160,16 @@ func (rq *Request) unreadParameters() string {
 	for _, p := range rq.query() {
 		switch on, err := wire.ParseBool(p.value); {
 		case p.read || slices.Contains(names, p.name):
-		case p.name == "detail" && err == nil && !on: // every list honours that
+		case p.name == "detail" && err == nil && !on: // every list honors that
 		case !SafeToEcho(p.name) || len(names) == maxIgnoredNames:
 			hidden = true
 		default:
 			names = append(names, p.name)
 		}
 	}
-	if slices.Sort(names); hidden {
+
+	slices.Sort(names)
+	if hidden {
 		names = append(names, "...")
 	}
 	if names == nil {
@@ -187,7 +189,7 @@ type GraceQuery struct {
 // Period returns the grace period, or nil if the request names none.
 func (q *GraceQuery) Period() (*time.Duration, error) {
 	rq := q.Grace.rq
-	if err := rq.refuseInBody("grace", "undelete"); err != nil {
+	if err := rq.rejectInBody("grace", "undelete"); err != nil {
 		return nil, err
 	}
 	values, err := url.ParseQuery(rq.HTTP.URL.RawQuery)

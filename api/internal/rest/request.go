@@ -61,15 +61,7 @@ func (rq *Request) Context() context.Context {
 	return ctx
 }
 
-// refuse audits and rejects a request that did not reach a route.
-func (rq *Request) refuse(err error) {
-	if rq.Origin.Path == "" {
-		rq.Origin.Path = "(not canonical)"
-	}
-	rq.Server.KMS.Core.Reject(rq.Origin, nil, err)
-	rq.fail(err)
-	rq.Server.metrics.requests.WithLabelValues(unrouted, string(rq.Outcome)).Inc()
-}
+func (rq *Request) hasBody() bool { return rq.HTTP.Body != nil && rq.HTTP.Body != http.NoBody }
 
 // Abort cuts off a response in progress, so that the client sees it is incomplete. It does not
 // return.
@@ -81,8 +73,10 @@ func (rq *Request) Abort() {
 // newRequestID returns a random UUID (RFC 9562, version 4).
 func newRequestID() string {
 	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails: crypto/rand crashes the process instead
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	_, _ = rand.Read(b[:])  // never fails: crypto/rand crashes the process instead
+	b[6] = b[6]&0x0f | 0x40 // the version
+	b[8] = b[8]&0x3f | 0x80 // the variant
+
 	var out [36]byte
 	hex.Encode(out[0:8], b[0:4])
 	hex.Encode(out[9:13], b[4:6])

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -19,45 +20,38 @@ import (
 const (
 	largeResponse     = 64 << 10         // responses over this many bytes count against the memory budget
 	largeResponseTime = 10 * time.Second // base time allowed for writing a large response
-	minReadRate       = 256 << 10        // slowest client tolerated, in bytes per second; extends largeResponseTime by size/minReadRate
+	// Slowest client tolerated, in bytes per second; extends largeResponseTime by size/minReadRate.
+	minReadRate = 256 << 10
 )
 
-// mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
-// safe for read-only operations, which the client can repeat. A committed write always gets its
-// response.
-func (rq *Request) mayWithhold() bool { return rq.Call != nil && !rq.Route.HandledAsWrite() }
-
-// Reply writes a successful response.
+// Reply writes a successful response, in the form that its type selects. Every response with data ends in
+// [Request.Send].
 func (rq *Request) Reply(out any) {
-	status := rq.Status
-	if status == 0 {
-		status = http.StatusOK
+	status := cmp.Or(rq.Status, http.StatusOK)
+	if _, ok := out.(Nothing); ok {
+		rq.replyNothing(status)
+		return
 	}
-	switch out.(type) {
-	case *wire.Keys, Nothing: // paging has yet to read the query; a warning in a body would turn a 204 into a 200
-	default:
-		rq.warnOfUnreadParameters()
+
+	if list, ok := out.(*wire.Keys); ok {
+		if err := rq.page(list); err != nil {
+			rq.fail(err)
+			return
+		}
 	}
+	rq.warnOfUnreadParameters() // after paging, which is the last step to read the query
+
 	switch v := out.(type) {
 	case *wire.WrapInfo:
 		sendWrapInfo(rq, v)
 	case *wrapping.Response:
 		rq.WarnInHeader(rq.Warnings().Warned())
 		rq.Send(v.Status, v.Body)
-	case Nothing:
-		rq.replyNothing(status)
 	case SelfEncoding:
 		rq.Send(status, AppendEnvelope(v, rq.Origin.RequestID, rq.Warnings().Warned()))
 	case interface{ bareValue() any }:
 		rq.WarnInHeader(rq.Warnings().Warned())
 		rq.WriteJSON(status, v.bareValue())
-	case *wire.Keys:
-		if err := rq.page(v); err != nil {
-			rq.fail(err)
-			return
-		}
-		rq.warnOfUnreadParameters()
-		rq.WriteJSON(status, rq.enveloped(v))
 	case Issued:
 		rq.noteToken(v.Auth)
 		e := rq.envelope()
@@ -77,11 +71,13 @@ func (rq *Request) page(list *wire.Keys) error {
 		return nil
 	}
 	q := QueryOf[PageQuery](rq)
-	after, limit := q.After.Text(), 0
+	after := q.After.Text()
+	limit := 0
 	if text := q.Limit.Text(); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			rq.Server.KMS.Core.Withhold(rq.Call, errLimit) // the listing was audited as a success, so record that it was not sent
+			// The listing was audited as a success, so record that it was not sent.
+			rq.Server.KMS.Core.Withhold(rq.Call, errLimit)
 			return errLimit
 		}
 		limit = n
@@ -89,15 +85,19 @@ func (rq *Request) page(list *wire.Keys) error {
 	if after == "" && limit <= 0 {
 		return nil
 	}
+
 	keys := slices.Sorted(slices.Values(list.Keys))
 	from, found := slices.BinarySearch(keys, after)
 	if found {
 		from++
 	}
-	if keys = keys[from:]; limit > 0 {
+	keys = keys[from:]
+	if limit > 0 {
 		keys = keys[:min(limit, len(keys))]
 	}
-	if list.Keys = keys; len(keys) == 0 {
+
+	list.Keys = keys
+	if len(keys) == 0 {
 		return errs.NotFound
 	}
 	return nil
@@ -121,13 +121,16 @@ func (rq *Request) WarnInHeader(warnings []string) {
 // replyNothing responds with 204, or with 200 if there are warnings that belong in a body.
 func (rq *Request) replyNothing(status int) {
 	rq.MustWrap = false
+
 	inBody := []errs.Severity{errs.Normal}
-	if FromSDK(rq.HTTP) || fromVaultGoClient(rq.HTTP) && rq.Warnings().Warned(errs.NeedsAction) != nil {
+	vaultUserMustAct := fromVaultGoClient(rq.HTTP) && rq.Warnings().Warned(errs.NeedsAction) != nil
+	if FromSDK(rq.HTTP) || vaultUserMustAct {
 		// Both accept a 200 in place of a 204. Vault's client, and the SDK of 0.4.0, read no warning in a header.
 		inBody = nil
 	} else {
 		rq.WarnInHeader(rq.Warnings().Warned(errs.Minor, errs.NeedsAction))
 	}
+
 	if rq.Warnings().Warned(inBody...) == nil {
 		rq.WriteHeader(http.StatusNoContent)
 		return
@@ -136,6 +139,7 @@ func (rq *Request) replyNothing(status int) {
 	rq.WriteJSON(status, rq.envelope(inBody...))
 }
 
+// WriteJSON encodes v, and passes it to Send.
 func (rq *Request) WriteJSON(status int, v any) {
 	out, err := json.Marshal(v)
 	if err != nil {
@@ -153,6 +157,7 @@ func (rq *Request) Send(status int, out []byte) {
 		sendWrapped(rq, status, out)
 		return
 	}
+
 	if len(out) > largeResponse {
 		if err := rq.reserveResponse(len(out)); err != nil && rq.mayWithhold() {
 			rq.Server.KMS.Core.Withhold(rq.Call, err)
@@ -164,6 +169,7 @@ func (rq *Request) Send(status int, out []byte) {
 		_ = http.NewResponseController(rq.W).SetWriteDeadline(time.Now().Add(min(timeout, WriteTimeout)))
 		rq.doneWorking()
 	}
+
 	// With a length, a client need not wait while its unread body is drained.
 	rq.length[0] = strconv.Itoa(len(out) + 1)
 	rq.W.Header()["Content-Length"] = rq.length[:]
@@ -171,30 +177,23 @@ func (rq *Request) Send(status int, out []byte) {
 	if rq.HTTP.Method == http.MethodHead {
 		return
 	}
+
 	if len(out) > largeResponse {
 		out = rq.sendChunks(out)
 	}
 	_, _ = rq.W.Write(append(out, '\n')) // an error means that the client is gone
 }
 
-// sendChunks writes a large response except for the last chunk, which it returns. Sending can take
-// a minute, and the client's permissions may be revoked in that time. For read-only operations (see
-// mayWithhold), authorization is therefore checked again before each chunk.
+// sendChunks writes a large response except for the last chunk, which it returns.
 func (rq *Request) sendChunks(out []byte) (end []byte) {
 	for {
 		if rq.mayWithhold() {
-			began := time.Now()
-			if err := rq.Server.KMS.Core.ConfirmWaiting(rq.Call); err != nil {
-				rq.Server.KMS.Core.Withhold(rq.Call, err)
-				rq.Abort()
-			}
-			if time.Since(began) > time.Second { // rechecking the caller's access used up the client's time to read, so reset the deadline
-				_ = http.NewResponseController(rq.W).SetWriteDeadline(time.Now().Add(WriteTimeout))
-			}
+			rq.abortIfAccessEnded()
 		}
 		if len(out) <= largeResponse {
 			return out
 		}
+
 		if _, err := rq.W.Write(out[:largeResponse]); err != nil {
 			rq.Outcome = outcomeAborted
 			return nil
@@ -202,6 +201,25 @@ func (rq *Request) sendChunks(out []byte) (end []byte) {
 		out = out[largeResponse:]
 	}
 }
+
+// abortIfAccessEnded cuts off a large response, which can take a minute to send, if the caller has lost its access in
+// the meantime (invariant 7: access is checked again at the end of a request).
+func (rq *Request) abortIfAccessEnded() {
+	began := time.Now()
+	if err := rq.Server.KMS.Core.ConfirmWaiting(rq.Call); err != nil {
+		rq.Server.KMS.Core.Withhold(rq.Call, err)
+		rq.Abort()
+	}
+
+	if time.Since(began) > time.Second { // the check used up the client's time to read
+		_ = http.NewResponseController(rq.W).SetWriteDeadline(time.Now().Add(WriteTimeout))
+	}
+}
+
+// mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
+// safe for read-only operations, which the client can repeat. A committed write always gets its
+// response.
+func (rq *Request) mayWithhold() bool { return rq.Call != nil && !rq.Route.HandledAsWrite() }
 
 // WriteHeader sends the status and headers. It adds X-Signet-Index and the other headers about the
 // cluster's state, unless a gateway might forward them to end users.
@@ -211,6 +229,7 @@ func (rq *Request) WriteHeader(status int) {
 			rq.W.Header().Add(wire.HeaderWarning, warning)
 		}
 	}
+
 	if c := rq.Call; c != nil && !rq.Route.Auth.EndUserResponse {
 		h := rq.W.Header()
 		rq.index[0] = strconv.FormatUint(c.StateIndex(), 10)

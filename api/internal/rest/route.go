@@ -12,8 +12,8 @@ import (
 )
 
 // Route is one row of the route table. It declares everything that the server needs to know about the route, and a row
-// leaves out what is usual. The zero values are the safe ones: a route needs a token, rejects unknown fields, and counts
-// as a write if its methods can be one.
+// leaves out what is usual. The zero values are the safe ones: a route needs a token, rejects unknown fields, and
+// counts as a write if its methods can be one.
 type Route struct {
 	Methods   string // HTTP methods, separated by spaces; LIST also matches GET ?list=true
 	Path      string // path below /v1/ unless it begins with a slash, with {variables}

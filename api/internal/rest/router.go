@@ -34,7 +34,8 @@ type routeGroup struct {
 
 func routeGroupOf(path string) (g routeGroup) {
 	for segment := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
-		if g.segments++; g.segments == 3 {
+		g.segments++
+		if g.segments == 3 {
 			g.word = segment
 		}
 	}

@@ -31,7 +31,8 @@ func authMethods(table []*Route) (methods []authMethod) {
 		segments := strings.Split(r.Path, "/")
 		i := slices.IndexFunc(methods, func(m authMethod) bool { return m.typ == segments[1] })
 		if i < 0 {
-			i, methods = len(methods), append(methods, authMethod{typ: segments[1]})
+			i = len(methods)
+			methods = append(methods, authMethod{typ: segments[1]})
 		}
 		if !slices.Contains(methods[i].words, segments[2]) {
 			methods[i].words = append(methods[i].words, segments[2])

@@ -33,7 +33,8 @@ func (t *router) noRoute(r *http.Request) error {
 	case first == "":
 		why = "no such endpoint; the API's paths begin with /v1/, and docs/api.md lists them"
 	case first == "auth":
-		why = "no such endpoint; the auth methods are tokens, approle, jwt, oidc, kubernetes and cert, and docs/api.md lists their paths"
+		why = "no such endpoint; the auth methods are tokens, approle, jwt, oidc, kubernetes and cert, and " +
+			"docs/api.md lists their paths"
 	case mountpath.Reserved(first):
 		why = "no such endpoint; docs/api.md lists all endpoints"
 	default:
@@ -53,7 +54,7 @@ func (t *router) explainNoMount(rq *Request, err error) error {
 	if mountpath.Reserved(mount) {
 		why = t.explain(rq.HTTP)
 	} else if why == "" {
-		why = lackAdvice("/v1/" + mount)
+		why = adviceForUnsupported("/v1/" + mount)
 	}
 	if why == "" {
 		return err
@@ -68,9 +69,9 @@ func (t *router) explain(r *http.Request) string {
 	}
 
 	slashed := t.mayHaveSlashInName(r.URL.Path)
-	advice := lackAdvice(r.URL.Path)
+	advice := adviceForUnsupported(r.URL.Path)
 	// A jwt mount is often named after a method that Signet lacks, such as github or aws.
-	onlyNamedAlike := slashed && advice == lackAdvice("auth/github")
+	onlyNamedAlike := slashed && advice == adviceForUnsupported("auth/github")
 	if advice != "" && !onlyNamedAlike {
 		return advice
 	}
@@ -137,8 +138,8 @@ func (p *pattern) String() string {
 	return "/" + strings.NewReplacer("{", ":", "}", "").Replace(strings.Join(p.segments, "/"))
 }
 
-// nearest names the patterns that are one slip away from path. It returns "" if there are none, or
-// too many to help. A misspelt word is more likely than another slip. If a name may have a slash, that
+// nearest names the patterns that are one typo away from path. It returns "" if there are none, or
+// too many to help. A misspelled word is more likely than another typo. If a name may have a slash, that
 // explains an added segment better than any pattern does.
 func (t *router) nearest(path string, slashed bool) string {
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
@@ -149,18 +150,18 @@ func (t *router) nearest(path string, slashed bool) string {
 		}
 	}
 	given := leadingSegments(path[1:])
-	var misspelt, others []string
+	var misspelled, others []string
 	for _, p := range t.patterns {
-		switch slip := p.slip(given); {
-		case slip == replaced:
-			misspelt = append(misspelt, p.String())
-		case slip == added && slashed:
-		case slip != unrelated:
+		switch typo := p.typo(given); {
+		case typo == replaced:
+			misspelled = append(misspelled, p.String())
+		case typo == added && slashed:
+		case typo != unrelated:
 			others = append(others, p.String())
 		}
 	}
-	if misspelt != nil {
-		others = misspelt
+	if misspelled != nil {
+		others = misspelled
 	}
 	if len(others) > 3 {
 		return ""
@@ -169,20 +170,20 @@ func (t *router) nearest(path string, slashed bool) string {
 	return strings.Join(others, " or ")
 }
 
-// slip compares the segments of a path with the pattern.
-func (p *pattern) slip(given []string) edit {
+// typo compares the segments of a path with the pattern.
+func (p *pattern) typo(given []string) edit {
 	want := p.segments
 	kind, at := oneEdit(len(given), len(want), func(i, j int) bool {
 		return fitsSegment(given[i], want[j])
 	})
-	telling := func(word string) bool {
+	distinctive := func(word string) bool {
 		return word != "v1" && word != "token" && !isVariable(word) && !mountpath.Reserved(word)
 	}
 	switch {
 	case kind == replaced && !sameWord(given[at], want[at]):
 		return unrelated
-	case kind == omitted && !slices.ContainsFunc(slices.Concat(want[:at], want[at+1:]), telling):
-		return unrelated // sys/WORD is no slip of sys/policy/WORD
+	case kind == omitted && !slices.ContainsFunc(slices.Concat(want[:at], want[at+1:]), distinctive):
+		return unrelated // sys/WORD is no typo of sys/policy/WORD
 	}
 	return kind
 }

@@ -72,18 +72,18 @@ func TestRouterCatchesUpToLearnAMountsType(t *testing.T) {
 }
 
 // An entry that a route or an earlier entry hides would never be shown.
-func TestEveryLackIsReported(t *testing.T) {
+func TestEveryUnsupportedPathIsReported(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	for _, l := range lacks() {
-		for prefix := range strings.FieldsSeq(l.paths) {
+	for _, u := range unsupportedPaths() {
+		for prefix := range strings.FieldsSeq(u.paths) {
 			path := strings.NewReplacer("+", "some", "MOUNT", "team/eu").Replace(prefix)
 			if !strings.HasPrefix(path, "/") {
 				path = "/v1/" + path
 			}
 			says := func(path string) bool {
 				w := do(s, "GET", path, "", "")
-				return w.Code == 404 && strings.Contains(w.Body.String(), l.advice)
+				return w.Code == 404 && strings.Contains(w.Body.String(), u.advice)
 			}
 			if !says(path) && !says(path+"/some") {
 				t.Errorf("%s: %s", path, do(s, "GET", path, "", "").Body)
@@ -98,14 +98,14 @@ func TestPathsInAdviceExist(t *testing.T) {
 	denial := regexp.MustCompile(`^Signet has no [^;:]*`)
 	named := regexp.MustCompile(`(?:^| )((?:/v1/|/issuers/|/\.well-known/|sys/|auth/|transit/|jwt/|identity/|keys/|datakey/)[\w./-]*\w)`)
 	values := strings.NewReplacer("MOUNT", "approle", "ISSUER", "some", "PROFILE", "some", "NAME", "some", "PATH", "some")
-	for _, l := range lacks() {
-		for _, found := range named.FindAllStringSubmatch(denial.ReplaceAllString(l.advice, ""), -1) {
+	for _, u := range unsupportedPaths() {
+		for _, found := range named.FindAllStringSubmatch(denial.ReplaceAllString(u.advice, ""), -1) {
 			path := values.Replace(found[1])
 			if !slices.ContainsFunc([]string{path, path + "/token", "/v1/" + path, "/v1/transit/" + path}, func(path string) bool {
 				p, _ := s.router.find(httptest.NewRequest("GET", "/"+strings.TrimPrefix(path, "/"), nil))
 				return p != nil
 			}) {
-				t.Errorf("%s has no route: %s", found[1], l.advice)
+				t.Errorf("%s has no route: %s", found[1], u.advice)
 			}
 		}
 	}

@@ -1,18 +1,15 @@
 package rest
 
 import (
-	"cmp"
 	"context"
 	"hash/maphash"
 	"net/http"
 	"net/netip"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/members"
 )
@@ -69,10 +66,17 @@ type Server struct {
 
 // NewServer returns a Server for cfg.Service that serves the routes of the given areas.
 func NewServer(cfg Config, areas []Area) *Server {
-	s := &Server{Config: cfg, KMS: cfg.Service, Log: cfg.Logger.Named("api"), metrics: newMetrics(cfg)}
-	s.seed, s.work = maphash.MakeSeed(), newWorkLimiter()
-	s.bypass.capacity = bypassBudget
-	s.bodies, s.publicBodies = newBudget(bodyBudget, smallBodyBudget), newBudget(publicBudget, smallPublicBudget)
+	s := &Server{
+		Config:       cfg,
+		KMS:          cfg.Service,
+		Log:          cfg.Logger.Named("api"),
+		seed:         maphash.MakeSeed(),
+		bodies:       newBudget(bodyBudget, smallBodyBudget),
+		publicBodies: newBudget(publicBudget, smallPublicBudget),
+		work:         newWorkLimiter(),
+		bypass:       pool{capacity: bypassBudget},
+		metrics:      newMetrics(cfg),
+	}
 	s.router = s.newRouter(areas)
 	return s
 }
@@ -97,64 +101,6 @@ func (s *Server) HTTPServer() *http.Server {
 		ErrorLog:          newConnectionLog(s.Log),
 	}
 }
-
-// ServeHTTP implements http.Handler.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	defer s.recoverPanic()
-	rq := &Request{Server: s, W: w, HTTP: r, Origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r)}}
-	rq.Origin.Recorded = &rq.recorded
-	rq.Origin.SetTrace(r.Header[wire.HeaderTraceparent], r.Header[wire.HeaderCorrelationID])
-	unlocated := rq.locateClient()
-	defer rq.drain()
-	h := w.Header()
-	h["Content-Type"], h["Cache-Control"] = jsonType, noStore
-	if s.draining.Load() {
-		h.Set("Connection", "close") // over HTTP/2 this becomes a GOAWAY
-	}
-	if unlocated == nil && rq.isForConsole() {
-		s.Config.Console.ServeHTTP(w, r)
-		return
-	}
-	// Many responses have no place for the ID in their body. Only the SDK gets the header, because a gateway may
-	// forward all X-Signet- headers as the identity of its user.
-	if FromSDK(r) {
-		h[wire.HeaderRequestID] = []string{rq.Origin.RequestID}
-	}
-	err := cmp.Or(unlocated, s.normalize(rq))
-	if limited := s.limitSource(rq); limited != nil {
-		err = limited // takes precedence over the errors above
-	}
-	if err == nil {
-		err = rq.checkHealthOnly()
-	}
-	if err != nil {
-		rq.refuse(err)
-		return
-	}
-	endpoint, err := s.router.route(rq)
-	if err != nil {
-		rq.refuse(err)
-		return
-	}
-	rq.pinConnection()
-	s.run(rq, endpoint.observe)
-}
-
-// recoverPanic logs a panic and aborts the connection, so that the client cannot mistake a partial
-// response for a complete one.
-func (s *Server) recoverPanic() {
-	if bug := recover(); bug == http.ErrAbortHandler { // the handler aborted on purpose; see Request.Abort
-		panic(bug)
-	} else if bug != nil {
-		s.Log.Error("a request panicked; this is a bug", "panic", bug, "stack", string(debug.Stack()))
-		panic(http.ErrAbortHandler)
-	}
-}
-
-var (
-	jsonType = []string{"application/json"}
-	noStore  = []string{"no-store"}
-)
 
 // Drain prepares for shutdown. Requests are still served, but health checks return 503 and each
 // response closes its connection, so that load balancers and clients move to other nodes.

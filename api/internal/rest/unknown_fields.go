@@ -57,8 +57,7 @@ func (g *IgnoredFields) search(dec *jsontext.Decoder, t reflect.Type) error {
 		return err
 	}
 	if object && g.fields[t] == nil {
-		g.fields[t] = map[string]reflect.Type{}
-		addJSONFields(g.fields[t], t)
+		g.fields[t] = readback.Fields(t)
 	}
 	for kind := dec.PeekKind(); kind != '}' && kind != ']'; kind = dec.PeekKind() {
 		if !object {
@@ -86,11 +85,6 @@ func (g *IgnoredFields) search(dec *jsontext.Decoder, t reflect.Type) error {
 }
 
 var errSearchLimit = errors.New("too many unknown fields")
-
-// addJSONFields adds the JSON names and types of struct t's fields to the map.
-func addJSONFields(to map[string]reflect.Type, t reflect.Type) {
-	maps.Copy(to, readback.Fields(t))
-}
 
 // duplicatesPath reports whether name is a path variable that many Vault clients also send in the
 // body.

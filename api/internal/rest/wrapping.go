@@ -11,23 +11,31 @@ import (
 )
 
 var (
-	errWrapTTL    = errs.Errorf(errs.BadRequest, "error parsing X-Vault-Wrap-TTL header: want one value, in seconds or such as 90s, 1h or 7d, from 0 to %d days", wrapping.MaxTTL/(24*time.Hour))
-	errWrapFormat = errs.Errorf(errs.CannotWrap, "wrapping tokens in JWT format are not supported: leave out X-Vault-Wrap-Format")
+	errWrapTTL = errs.Errorf(errs.BadRequest,
+		"error parsing X-Vault-Wrap-TTL header: want one value, in seconds or such as 90s, 1h or 7d, "+
+			"from 0 to %d days", wrapping.MaxTTL/(24*time.Hour))
+	errWrapFormat = errs.Errorf(errs.CannotWrap,
+		"wrapping tokens in JWT format are not supported: leave out X-Vault-Wrap-Format")
 )
 
 // parseWrapTTL sets the TTL that the request asks for, rounded up to whole seconds.
 func parseWrapTTL(rq *Request) error {
 	given := rq.HTTP.Header[wire.HeaderWrapTTL]
-	if len(given) == 0 || len(given) == 1 && given[0] == "" {
+	if len(given) > 1 {
+		return errWrapTTL
+	}
+	if len(given) == 0 || given[0] == "" {
 		return nil
 	}
+
 	ttl, err := wire.ParseDuration(given[0])
-	if err != nil || len(given) > 1 || ttl > wrapping.MaxTTL {
+	if err != nil || ttl > wrapping.MaxTTL {
 		return errWrapTTL
 	}
 	if ttl != 0 && rq.HTTP.Header.Get("X-Vault-Wrap-Format") == "jwt" {
 		return errWrapFormat
 	}
+
 	rq.Origin.WrapTTL = (ttl + time.Second - 1).Truncate(time.Second)
 	rq.MustWrap = ttl != 0
 	return nil
@@ -36,17 +44,27 @@ func parseWrapTTL(rq *Request) error {
 // Wrappable reports whether the route's responses can be wrapped.
 func (r *Route) Wrappable() bool { return r.Wrapping == CanWrap || r.Wrapping == ReplacesWrapped }
 
-// checkWrapping refuses an authenticated request, before it has any effect, if its response is known
-// not to be storable. Requests that replace a wrapped response need no room.
-func checkWrapping(rq *Request) error {
+// checkWrappable rejects a request to wrap a response that would be sent unwrapped. Whoever relays the request must not
+// see the response (invariant 3: no token appears in plaintext where it wasn't issued).
+func (rq *Request) checkWrappable() error {
+	if rq.MustWrap && !rq.Route.Wrappable() {
+		return errs.CannotWrap
+	}
+	return nil
+}
+
+// checkRoomToWrap rejects an authenticated request, before it has any effect, if its response is known not to fit into
+// the state. Failing after a write would leave the client with an unknown outcome (invariant 5).
+func (rq *Request) checkRoomToWrap() error {
 	if !rq.MustWrap || rq.Route.Wrapping == ReplacesWrapped {
 		return nil
 	}
-	call := rq.Call
+
+	owner := rq.Call
 	if rq.Route.Auth == Public {
-		call = nil
+		owner = nil
 	}
-	return rq.Server.KMS.Wrapping.Check(rq.Context(), call)
+	return rq.Server.KMS.Wrapping.Check(rq.Context(), owner)
 }
 
 // Credential describes a token or another credential that a response contains.
@@ -114,5 +132,9 @@ func warnOfShorterLife(rq *Request, kind string, seconds int64) {
 
 func sendWrapInfo(rq *Request, info *wire.WrapInfo) {
 	rq.MustWrap = false
-	rq.WriteJSON(http.StatusOK, &wire.WrappedResponse{RequestID: rq.Origin.RequestID, WrapInfo: info, Warnings: rq.Warnings().Warned()})
+	rq.WriteJSON(http.StatusOK, &wire.WrappedResponse{
+		RequestID: rq.Origin.RequestID,
+		WrapInfo:  info,
+		Warnings:  rq.Warnings().Warned(),
+	})
 }
