@@ -2,6 +2,7 @@ package rest
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -50,4 +51,43 @@ func NamesOrDetails(rq *Request, q *DetailQuery, names func(*kms.Call) ([]string
 		return nil, errs.Errorf(errs.BadRequest, "with ?detail=true, limit must be 1 to %d, and the query must be escaped as %%XX", wire.MaxDetailPage)
 	}
 	return rq.Server.KMS.Core.ListDetails(rq.Call, details, q.After.Text(), limit)
+}
+
+// page applies ?after= and ?limit= to list, as OpenBao does. Pages are in string order. An empty
+// page is a 404, like an empty list.
+func (rq *Request) page(list *wire.Keys) error {
+	if rq.HTTP.URL.RawQuery == "" {
+		return nil
+	}
+	q := QueryOf[PageQuery](rq)
+	after := q.After.Text()
+	limit := 0
+	if text := q.Limit.Text(); text != "" {
+		n, err := strconv.Atoi(text)
+		if err != nil {
+			// The listing was audited as a success, so record that it was not sent.
+			rq.Server.KMS.Core.Withhold(rq.Call, errLimit)
+			return errLimit
+		}
+		limit = n
+	}
+	if after == "" && limit <= 0 {
+		return nil
+	}
+
+	keys := slices.Sorted(slices.Values(list.Keys))
+	from, found := slices.BinarySearch(keys, after)
+	if found {
+		from++
+	}
+	keys = keys[from:]
+	if limit > 0 {
+		keys = keys[:min(limit, len(keys))]
+	}
+
+	list.Keys = keys
+	if len(keys) == 0 {
+		return errs.NotFound
+	}
+	return nil
 }

@@ -3,7 +3,6 @@ package rest
 import (
 	"cmp"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -63,45 +62,6 @@ func (rq *Request) Reply(out any) {
 }
 
 func (b Bare[T]) bareValue() any { return b.Value }
-
-// page applies ?after= and ?limit= to list, as OpenBao does. Pages are in string order. An empty
-// page is a 404, like an empty list.
-func (rq *Request) page(list *wire.Keys) error {
-	if rq.HTTP.URL.RawQuery == "" {
-		return nil
-	}
-	q := QueryOf[PageQuery](rq)
-	after := q.After.Text()
-	limit := 0
-	if text := q.Limit.Text(); text != "" {
-		n, err := strconv.Atoi(text)
-		if err != nil {
-			// The listing was audited as a success, so record that it was not sent.
-			rq.Server.KMS.Core.Withhold(rq.Call, errLimit)
-			return errLimit
-		}
-		limit = n
-	}
-	if after == "" && limit <= 0 {
-		return nil
-	}
-
-	keys := slices.Sorted(slices.Values(list.Keys))
-	from, found := slices.BinarySearch(keys, after)
-	if found {
-		from++
-	}
-	keys = keys[from:]
-	if limit > 0 {
-		keys = keys[:min(limit, len(keys))]
-	}
-
-	list.Keys = keys
-	if len(keys) == 0 {
-		return errs.NotFound
-	}
-	return nil
-}
 
 // Warnings returns the request's one list of warnings. The list moves into the call when that begins.
 func (rq *Request) Warnings() *errs.Warnings {

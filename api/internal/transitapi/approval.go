@@ -67,3 +67,11 @@ func decide(decision transit.Decision) rest.Handler {
 		return rq.Server.KMS.Transit.Decide(rq.Context(), rq.Call, keyRef(rq), id, decision, in.Comment.Value)
 	})
 }
+
+type approvalReceiptsQuery struct {
+	After rest.Param `json:"after"` // The value of `next` from the previous page.
+}
+
+func approvalReceipts(rq *rest.Request, q *approvalReceiptsQuery, _ *rest.Nothing) (wire.ApprovalReceipts, error) {
+	return rq.Server.KMS.Proof.ApprovalReceipts(rq.Context(), rq.Call, keyRef(rq), rq.Vars["approval"], q.After.Text())
+}
