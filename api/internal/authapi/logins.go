@@ -32,8 +32,9 @@ func JWTRoutes(service *kms.Service) (routes []*rest.Route) {
 			{Methods: "GET", Path: "auth/" + typ + "/oidc/callback", Operation: "auth/" + typ + "/login",
 				Auth: rest.Public, Vault: true, Timeout: rest.LongTimeout, Effect: rest.MayWrite,
 				Wrapping: rest.CanWrap,
-				Summary:  "Finish a person's login with `state`, `code`, `client_nonce`, and the provider's `iss` in the query.",
-				Handler:  callbackInQuery(k.Callback)},
+				Summary: "Finish a person's login with `state`, `code`, `client_nonce`, and the " +
+					"provider's `iss` in the query.",
+				Handler: callbackInQuery(k.Callback)},
 			{Methods: "POST PUT", Path: "auth/" + typ + "/oidc/callback", Operation: "auth/" + typ + "/login",
 				Auth: rest.Public, Vault: true, Body: jwtLoginBody, Timeout: rest.LongTimeout,
 				Wrapping: rest.CanWrap,

@@ -77,7 +77,8 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Vault's legacy path for `sys/leases/revoke-prefix`.", Handler: rest.WriteNamed(k.Auth.RevokePath)},
 		{Methods: "POST PUT", Path: "sys/revoke-force/{prefix}", Operation: "auth/token/revoke-prefix", Vault: true,
 			LastVariable: rest.Subpath,
-			Summary:      "Vault's legacy path for `sys/leases/revoke-force`.", Handler: rest.WriteNamed(k.Auth.RevokePath)},
+			Summary:      "Vault's legacy path for `sys/leases/revoke-force`.",
+			Handler:      rest.WriteNamed(k.Auth.RevokePath)},
 	}
 }
 
