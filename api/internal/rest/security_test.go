@@ -137,14 +137,14 @@ func TestWhenSharesSuffice(t *testing.T) {
 		noLocal                 bool
 		want                    wire.Code
 	}{
-		"local":                    {},
-		"local with a wrong token": {token: "wrong"},
-		"local but turned off":     {noLocal: true, want: wire.InvalidToken},
-		"remote":                   {peer: elsewhere, want: wire.InvalidToken},
-		"remote with a token":      {peer: elsewhere, token: rootToken},
-		"open to all":              {peer: elsewhere, open: "generate-root"},
-		"another ceremony is open": {peer: elsewhere, open: "rekey", want: wire.InvalidToken},
-		"not Vault's path":         {peer: elsewhere, open: "generate-root", path: openBaoPath, want: wire.InvalidToken},
+		"local":                {},
+		"local, wrong token":   {token: "wrong"},
+		"local but turned off": {noLocal: true, want: wire.InvalidToken},
+		"remote":               {peer: elsewhere, want: wire.InvalidToken},
+		"remote with a token":  {peer: elsewhere, token: rootToken},
+		"open to all":          {peer: elsewhere, open: "generate-root"},
+		"only rekey is open":   {peer: elsewhere, open: "rekey", want: wire.InvalidToken},
+		"not Vault's path":     {peer: elsewhere, open: "generate-root", path: openBaoPath, want: wire.InvalidToken},
 	} {
 		s.Config.NoLocalCeremonies = c.noLocal
 		s.Config.OpenCeremonies = strings.Fields(c.open)
