@@ -23,26 +23,34 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "LIST GET", Path: "sys/policies/acl", Operation: "sys/policy/list", Vault: true,
 			Summary: "List the policies.", Handler: rest.List(k.Auth.ListPolicies)},
 		{Methods: "GET", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/read", Vault: true,
+			LastVariable: rest.UncheckedName, BeforeRouting: &rest.PathRule{Respell: auth.PolicyPath},
 			Summary: "Read a policy.", Handler: rest.Handle(readPolicy)},
 		{Methods: "POST PUT", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/write", Vault: true,
-			Summary: "Write a policy.", Handler: rest.HandleQuery(writeOrCreatePolicy)},
+			LastVariable: rest.UncheckedName,
+			Summary:      "Write a policy.", Handler: rest.HandleQuery(writeOrCreatePolicy)},
 		{Methods: "DELETE", Path: "sys/policies/acl/{policy}", Operation: "sys/policy/delete", Vault: true,
-			Summary: "Delete a policy.", Handler: rest.Remove(k.Auth.DeletePolicy)},
+			LastVariable: rest.UncheckedName,
+			Summary:      "Delete a policy.", Handler: rest.Remove(k.Auth.DeletePolicy)},
 		{Methods: "LIST GET", Path: "sys/policy", Operation: "sys/policy/list", Vault: true,
-			Summary: "List the policies in Vault's legacy format.", Handler: rest.Handle(listPoliciesLegacy)},
+			DataAtTopLevel: true,
+			Summary:        "List the policies in Vault's legacy format.", Handler: rest.Handle(listPoliciesLegacy)},
 		{Methods: "GET", Path: "sys/policy/{policy}", Operation: "sys/policy/read", Vault: true,
-			Summary: "Read a policy in Vault's legacy format.", Handler: rest.Handle(readPolicyLegacy)},
+			DataAtTopLevel: true, LastVariable: rest.UncheckedName,
+			BeforeRouting: &rest.PathRule{Respell: auth.PolicyPath},
+			Summary:       "Read a policy in Vault's legacy format.", Handler: rest.Handle(readPolicyLegacy)},
 		{Methods: "POST PUT", Path: "sys/policy/{policy}", Operation: "sys/policy/write", Vault: true,
-			Summary: "Write a policy in Vault's legacy format.", Handler: rest.Handle(writePolicyLegacy)},
+			LastVariable: rest.UncheckedName,
+			Summary:      "Write a policy in Vault's legacy format.", Handler: rest.Handle(writePolicyLegacy)},
 		{Methods: "DELETE", Path: "sys/policy/{policy}", Operation: "sys/policy/delete", Vault: true,
-			Summary: "Delete a policy through Vault's legacy path.", Handler: rest.Remove(k.Auth.DeletePolicy)},
-		{Methods: "POST PUT", Path: "sys/policies/check", Operation: "sys/policy/check", Timeout: rest.Quick,
+			LastVariable: rest.UncheckedName,
+			Summary:      "Delete a policy through Vault's legacy path.", Handler: rest.Remove(k.Auth.DeletePolicy)},
+		{Methods: "POST PUT", Path: "sys/policies/check", Operation: "sys/policy/check", Effect: rest.NoWrite,
 			Summary: "Explain which policy rule applies to a path, and why.",
 			Handler: rest.Handle(checkPolicy).Returning(rest.ResponseOf[wire.PolicyCheckData](), rest.ResponseOf[wire.PolicyTextData]())},
-		{Methods: "POST PUT", Path: "sys/policies/access", Operation: "sys/policies/access", Timeout: rest.Quick,
+		{Methods: "POST PUT", Path: "sys/policies/access", Operation: "sys/policies/access", Effect: rest.NoWrite,
 			Summary: "List [who can use](access-reference.md#who-can-use-a-key) a key, an issuer, or a profile. Needs sudo.",
 			Handler: rest.Write(k.WhoCan.Lookup)},
-		{Methods: "GET", Path: "sys/policies/holders", Operation: "sys/policies/holders", Timeout: rest.Quick,
+		{Methods: "GET", Path: "sys/policies/holders", Operation: "sys/policies/holders",
 			Summary: "List the roles and applications that have each policy, and count its tokens. Needs sudo.",
 			Handler: rest.HandleQuery(policyHolders)},
 	}
@@ -52,13 +60,13 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 func CapabilityRoutes() []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "sys/capabilities-self", Operation: "sys/capabilities-self",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite, DataAtTopLevel: true,
 			Summary: "List the caller's capabilities on the given paths.", Handler: rest.Handle(capabilitiesSelf)},
 		{Methods: "POST PUT", Path: "sys/capabilities", Operation: "sys/capabilities",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite, DataAtTopLevel: true,
 			Summary: "List a token's capabilities on the given paths.", Handler: rest.Handle(capabilities)},
 		{Methods: "POST PUT", Path: "sys/capabilities-accessor", Operation: "sys/capabilities-accessor",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite, DataAtTopLevel: true,
 			Summary: "List a token's capabilities on the given paths, by its accessor.",
 			Handler: rest.Handle(capabilitiesAccessor)},
 	}
@@ -79,7 +87,7 @@ func writePolicy(rq *rest.Request, in *wire.PolicyRequest, requireUnused bool) (
 	text := policyText(in.Policy.Value)
 	err := write(rq.Context(), rq.Call, rq.Vars["policy"], text)
 	if err == nil {
-		rq.Call.WarnMinor(auth.RuleWarnings(text, rq.FlawOfRule)...)
+		rq.Call.WarnMinor(ruleWarnings(rq, text)...)
 		if escapedRule.MatchString(text) {
 			rq.Call.WarnMinor("a rule after a literal \\n is part of a comment and has no effect: replace \\n with " +
 				"a real line break")
@@ -120,7 +128,7 @@ func checkPolicy(rq *rest.Request, in *wire.PolicyCheckRequest) (any, error) {
 	if in.Policy.Set && alone {
 		rules, err := rq.Server.KMS.Auth.CheckPolicyText(rq.Call, in.Policy.Value)
 		if err == nil {
-			rq.Call.Warn(auth.RuleWarnings(in.Policy.Value, rq.FlawOfRule)...)
+			rq.Call.Warn(ruleWarnings(rq, in.Policy.Value)...)
 		}
 		return &wire.PolicyTextData{Valid: true, Rules: rules}, err
 	}
@@ -138,7 +146,7 @@ func checkPolicy(rq *rest.Request, in *wire.PolicyCheckRequest) (any, error) {
 		return nil, err
 	}
 	if in.Policy.Set {
-		rq.Call.Warn(auth.RuleWarnings(in.Policy.Value, rq.FlawOfRule)...)
+		rq.Call.Warn(ruleWarnings(rq, in.Policy.Value)...)
 	}
 	out := &wire.PolicyCheckData{
 		Allowed: e.Allowed, Path: e.Path, Capabilities: e.Capabilities.Strings(), Reason: e.Reason, More: e.More, Hints: e.Hints,
@@ -215,4 +223,25 @@ func policyText(sent string) string {
 		return strings.NewReplacer(`\r\n`, "\n", `\n`, "\n", `\t`, "\t", `\"`, `"`).Replace(text)
 	}
 	return sent
+}
+
+type policyHoldersQuery struct {
+	Policy rest.Param `json:"policy"` // Report only the policy with this name, which doesn't have to exist.
+}
+
+func policyHolders(rq *rest.Request, q *policyHoldersQuery, _ *rest.Nothing) (wire.PolicyHoldersData, error) {
+	return rq.Server.KMS.Auth.PolicyHolders(rq.Context(), rq.Call, q.Policy.Text())
+}
+
+type writePolicyQuery struct {
+	// Reject the write if the policy exists, or if a token, a role, or an application already names it.
+	RequireUnused rest.Param `json:"require_unused" type:"boolean"`
+}
+
+func writeOrCreatePolicy(rq *rest.Request, q *writePolicyQuery, in *wire.PolicyRequest) (rest.Nothing, error) {
+	requireUnused, err := q.RequireUnused.Explicit()
+	if err != nil {
+		return rest.Nothing{}, err
+	}
+	return writePolicy(rq, in, requireUnused)
 }

@@ -14,7 +14,7 @@ func QuotaRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "sys/quotas/config", Operation: "sys/quotas/read", Vault: true,
 			Summary: "Read the settings shared by all rate limits. Needs sudo.", Handler: rest.Read(k.Quota.ReadConfig)},
 		{Methods: "POST PUT", Path: "sys/quotas/config", Operation: "sys/quotas/write",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Accept the current settings and reject any change. Needs sudo.",
 			Handler: rest.Update(k.Quota.WriteConfig)},
 		{Methods: "LIST", Path: "sys/quotas/rate-limit", Operation: "sys/quotas/list", Vault: true,
@@ -34,7 +34,7 @@ func writeQuota(rq *rest.Request, in *wire.QuotaRequest) (rest.Nothing, error) {
 		return rest.Nothing{}, err
 	}
 	path := strings.TrimSuffix(in.Path.Value, "/")
-	if path != "" && !rq.Serves(path) && (strings.HasSuffix(path, "*") || !rq.Serves(path+"/*")) {
+	if path != "" && !serves(rq, path) && (strings.HasSuffix(path, "*") || !serves(rq, path+"/*")) {
 		rq.Call.WarnMinor("nothing is served at or below this path, so the rate limit does nothing; check its spelling")
 	}
 	return rest.Nothing{}, nil

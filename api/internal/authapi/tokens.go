@@ -2,6 +2,7 @@ package authapi
 
 import (
 	"net/http"
+	"time"
 
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
@@ -34,14 +35,14 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 				"them](access-reference.md#lists-with-details).",
 			Handler: rest.ListDetailed[wire.TokenData](k.Auth.ListAccessors, func() kms.Listing { return auth.AccessorListing(k.Auth) })},
 		{Methods: "GET POST PUT", Path: "auth/token/lookup-self", Operation: "auth/token/lookup",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Describe the caller's token.", Handler: rest.Handle(lookupSelf)},
 		{Methods: "POST PUT", Path: "auth/token/lookup", Operation: "auth/token/lookup",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Describe a token.",
 			Handler: rest.Handle(lookup).Requiring("token")},
 		{Methods: "POST PUT", Path: "auth/token/lookup-accessor", Operation: "auth/token/lookup",
-			Vault: true, Timeout: rest.Quick,
+			Vault: true, Effect: rest.NoWrite,
 			Summary: "Describe a token by its accessor.", Handler: rest.Handle(lookupAccessor)},
 		{Methods: "POST PUT", Path: "auth/token/renew-self", Operation: "auth/token/renew", Vault: true,
 			Summary: "Renew the caller's token.", Handler: rest.Handle(renewSelf)},
@@ -63,19 +64,21 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Revoke a token and keep its children. Needs sudo.",
 			Handler: rest.Handle(revokeOrphan).Requiring("token")},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-prefix/{prefix}", Operation: "auth/token/revoke-prefix",
-			Vault: true,
+			Vault: true, LastVariable: rest.Subpath,
 			Summary: "Revoke the tokens that were [issued at or below a path](access-reference.md#revoke-tokens-by-path), such as " +
 				"`auth/approle/login`, and their children. Needs sudo.",
 			Handler: rest.WriteNamed(k.Auth.RevokePath)},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-force/{prefix}", Operation: "auth/token/revoke-prefix",
-			Vault:   true,
+			Vault: true, LastVariable: rest.Subpath,
 			Summary: "The same as `sys/leases/revoke-prefix`, which never needs force.",
 			Handler: rest.WriteNamed(k.Auth.RevokePath)},
 		{Methods: "POST PUT", Path: "sys/revoke-prefix/{prefix}", Operation: "auth/token/revoke-prefix",
-			Vault:   true,
+			Vault: true, LastVariable: rest.Subpath,
 			Summary: "Vault's legacy path for `sys/leases/revoke-prefix`.", Handler: rest.WriteNamed(k.Auth.RevokePath)},
 		{Methods: "POST PUT", Path: "sys/revoke-force/{prefix}", Operation: "auth/token/revoke-prefix", Vault: true,
-			Summary: "Vault's legacy path for `sys/leases/revoke-force`.", Handler: rest.WriteNamed(k.Auth.RevokePath)},
+			LastVariable: rest.Subpath,
+			Summary:      "Vault's legacy path for `sys/leases/revoke-force`.",
+			Handler:      rest.WriteNamed(k.Auth.RevokePath)},
 	}
 }
 
@@ -111,7 +114,7 @@ func issueToken(rq *rest.Request, in *wire.TokenCreateRequest, role string, orph
 	if err != nil {
 		return rest.Issued{}, err
 	}
-	return rest.Issued{Auth: rest.AuthOf(info, token.Reveal())}, nil
+	return rest.Issued{Auth: authOf(info, token.Reveal())}, nil
 }
 
 // checkTokenOptions refuses Vault token options that Signet does not support. Ignoring them could
@@ -199,7 +202,7 @@ func renewToken(rq *rest.Request, ref auth.TokenRef, in *wire.RenewRequest, toke
 	if err != nil {
 		return rest.Issued{}, err
 	}
-	return rest.Issued{Auth: rest.AuthOf(t, token)}, nil
+	return rest.Issued{Auth: authOf(t, token)}, nil
 }
 
 func revokeSelf(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
@@ -232,4 +235,17 @@ func revokeToken(rq *rest.Request, ref auth.TokenRef, orphan bool) (rest.Nothing
 		return rest.Nothing{}, rq.Server.KMS.Wrapping.RevokeToken(ctx, rq.Call, ref, orphan)
 	}
 	return rest.Nothing{}, rq.Server.KMS.Auth.RevokeToken(ctx, rq.Call, ref, orphan)
+}
+
+func authOf(t auth.TokenInfo, token string) *wire.Auth {
+	meta := t.Meta
+	if meta == nil {
+		meta = map[string]string{}
+	}
+	d := t.Data()
+	return &wire.Auth{
+		ClientToken: wire.SecretOf(token), Accessor: d.Accessor, Policies: t.Policies, TokenPolicies: t.Policies,
+		IdentityPolicies: []string{}, Metadata: meta, LeaseDuration: int64(t.Left / time.Second), Renewable: t.Renewable,
+		Orphan: t.Orphan, TokenType: d.Type, NumUses: t.Uses,
+	}
 }

@@ -21,6 +21,8 @@ type Handler struct {
 	// serve writes the response itself on success. On failure it returns the error, and the server
 	// records the rejection and writes the response.
 	serve func(rq *Request) error
+	// usesReply is true if serve sends its result with [Request.Reply].
+	usesReply bool
 
 	Body      reflect.Type // struct that describes the request body; nil if there is none or it is a stream
 	BodyMedia string       // media type of the request body; empty for JSON
@@ -119,13 +121,17 @@ func HandlePrepared[Req, Found, Resp any](
 			return err
 		}
 		rq.warnOfQuery(&in)
+
 		out, err := do(rq, &in, found)
 		if err != nil {
 			return nameLargestField(err, &in)
 		}
+
 		rq.Reply(out)
 		return nil
 	}, ResponseOf[Resp]())
+
+	h.usesReply = true
 	if body := reflect.TypeFor[Req](); body != reflect.TypeFor[Nothing]() {
 		h.Body = body
 	}
@@ -149,7 +155,8 @@ func (h Handler) After(check func(rq *Request) error) Handler {
 // differ. Without that call it names them all.
 func WriteBack[Data, Req, Resp any](do func(rq *Request, in *Req) (Resp, error)) Handler {
 	split := func(text []byte) (body []byte, readOnly readback.ReadOnly, err error) {
-		if text = TrimJSON(text); len(text) == 0 || text[0] != '{' || TooDeep(text) {
+		text = TrimJSON(text)
+		if len(text) == 0 || text[0] != '{' || TooDeep(text) {
 			return text, nil, nil // DecodeJSON has the answer to these
 		}
 		if body, readOnly, err = readback.Split[Req, Data](text); err != nil {
