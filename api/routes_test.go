@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/wire"
@@ -35,17 +37,17 @@ func TestRouteTable(t *testing.T) {
 			}
 			seen[m+r.Path] = true
 		}
-		tooLong := r.Timeout > time.Minute && r.Timeout != rest.Streaming
+		tooLong := r.Timeout > time.Minute && r.Timeout != rest.StreamTimeout
 		if r.Timeout <= 0 || tooLong {
-			t.Errorf("%s: the timeout is %v, want at most a minute, or rest.Streaming", at, r.Timeout)
+			t.Errorf("%s: the timeout is %v, want at most a minute, or rest.StreamTimeout", at, r.Timeout)
 		}
 		bodyLimit := int64(rest.DataBody)
 		switch r.Auth {
-		case rest.ByToken, rest.ByClient, rest.ByGateway:
-		case rest.Public, rest.ByShares, rest.ByIssuerClient, rest.ByAccessToken:
+		case rest.ByToken, jwtapi.ByClient, jwtapi.ByGateway:
+		case rest.Public, sysapi.ByShares, jwtapi.ByIssuerClient, jwtapi.ByAccessToken:
 			bodyLimit = rest.ControlBody
-		case rest.Always:
-			resttest.WantEqual(t, "the path of a route with rest.Always", r.Path, "sys/seal")
+		case rest.ByTokenWithoutAudit:
+			resttest.WantEqual(t, "the path of a route with rest.ByTokenWithoutAudit", r.Path, "sys/seal")
 		default:
 			t.Errorf("%s: the kind of authentication %v is unknown", at, r.Auth)
 		}
@@ -85,7 +87,7 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 			t.Errorf("%s %s needs no token", r.Methods, r.Path)
 		}
 		// Without a token, the handler of such a route gets a call with root rights.
-		if r.Auth == rest.ByShares && !strings.HasPrefix(r.Operation, "sys/generate-root/") &&
+		if r.Auth == sysapi.ByShares && !strings.HasPrefix(r.Operation, "sys/generate-root/") &&
 			!strings.HasPrefix(r.Operation, "sys/rekey/") {
 			t.Errorf("%s %s needs no token at the node", r.Methods, r.Path)
 		}
@@ -94,7 +96,7 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 
 // needsTokenFrom returns the most trusted address from which a route still requires a token.
 func needsTokenFrom(r *rest.Route) string {
-	if r.Auth == rest.ByShares {
+	if r.Auth == sysapi.ByShares {
 		return resttest.RemoteAddr
 	}
 	return resttest.LoopbackAddr
@@ -112,13 +114,13 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 					Do(m, resttest.SamplePath(r.Path), "x")
 				denied := resp.Code == http.StatusForbidden &&
 					(m == "HEAD" || strings.Contains(resp.Body.String(), "permission denied"))
-				if r.Auth == rest.ByClient || r.Auth == rest.ByIssuerClient {
+				if r.Auth == jwtapi.ByClient || r.Auth == jwtapi.ByIssuerClient {
 					// The route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2).
 					denied = resp.Code == http.StatusUnauthorized &&
 						strings.Contains(resp.Body.String(), `"error":"invalid_client"`) &&
 						resp.Header().Get("WWW-Authenticate") != ""
 				}
-				if r.Auth == rest.ByAccessToken { // no issuer has UserInfo here
+				if r.Auth == jwtapi.ByAccessToken { // no issuer has UserInfo here
 					denied = resp.Code == http.StatusNotFound
 				}
 				resp.WantEqual("the denial of the request", denied, r.Auth != rest.Public || r.Path == "sys/metrics")
@@ -136,7 +138,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	root.Post("transit/keys/k", `{"type":"ed25519"}`)
 
 	for _, r := range resttest.APIRoutes() {
-		if r.Auth == rest.Public || r.Auth == rest.ByAccessToken || r.Operation == "jwt/token" {
+		if r.Auth == rest.Public || r.Auth == jwtapi.ByAccessToken || r.Operation == "jwt/token" {
 			// These take no token of Signet's: see TestClientAuthentication.
 			continue
 		}
@@ -164,7 +166,7 @@ func TestEveryRouteNamesAnOperation(t *testing.T) {
 	t.Parallel()
 	for _, r := range resttest.Routes("/") {
 		op, ok := operation.Named(r.Operation)
-		switch writes := r.Timeout != rest.Quick && !strings.Contains(r.Methods, "GET"); {
+		switch writes := r.HandledAsWrite() && !strings.Contains(r.Methods, "GET"); {
 		case !ok:
 			t.Errorf("%s %s: add a row for %s to audit/operation/table.go", r.Methods, r.Path, r.Operation)
 		case r.Methods == "DELETE" && op.Kind == operation.Read, op.Creates && !writes &&
@@ -353,7 +355,7 @@ func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
 		resttest.WantEqual(t, r.Path+": Methods", r.Methods, "GET HEAD OPTIONS")
 		resttest.WantEqual(t, r.Path+": Body", r.Body, rest.NoBody)
 		resttest.WantEqual(t, r.Path+": Auth", r.Auth, rest.Public)
-		resttest.WantEqual(t, r.Path+": Timeout", r.Timeout, rest.Quick)
+		resttest.WantEqual(t, r.Path+": Timeout", r.Timeout, rest.QuickTimeout)
 		if !strings.HasSuffix(r.Summary, ".") {
 			t.Errorf("%s: the summary is %q, want a sentence", r.Path, r.Summary)
 		}
@@ -370,7 +372,7 @@ func TestNoRouteIgnoresTheWrapHeader(t *testing.T) {
 	for _, r := range append(resttest.APIRoutes(), resttest.DocumentRoutes()...) {
 		method, _, _ := strings.Cut(r.Methods, " ")
 		disruptive := method == "DELETE" || strings.HasSuffix(r.Path, "revoke-self") || r.Path == "sys/step-down"
-		if r.Wrappable() && (r.Timeout == rest.Making || disruptive) {
+		if r.Wrappable() && (r.Timeout == rest.LongTimeout || disruptive) {
 			continue // these are slow, or remove what later requests need
 		}
 		resp := root.WithWrapTTL("60").Do(method, resttest.SamplePath(r.Path), "{}")

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 )
 
 // writeRules stores the policy p, from pairs of a path and "all" or one capability.
@@ -51,12 +51,12 @@ func TestDenyOnOnePathOfACeremonyHoldsForAll(t *testing.T) {
 	token := root.CreateToken(`{"policies":["p"]}`)
 
 	for _, denied := range resttest.CeremonyRoutes() {
-		if denied.Auth != rest.ByShares || denied.Methods != "POST PUT" {
+		if denied.Auth != sysapi.ByShares || denied.Methods != "POST PUT" {
 			continue
 		}
 		writeRules(t, root, "sys/*", "all", denied.Path, "deny")
 		for _, r := range resttest.CeremonyRoutes() {
-			if r.Auth == rest.ByShares && r.Methods == "POST PUT" {
+			if r.Auth == sysapi.ByShares && r.Methods == "POST PUT" {
 				wantAccess(t, root, token, "PUT", r.Path, r.Operation != denied.Operation)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/client/jose"
 )
 
@@ -80,7 +80,7 @@ func TestJWTMatrixHasEveryRoute(t *testing.T) {
 	administrative := regexp.MustCompile(`^jwt/(issuers|foreign|rotate|rotation|compromise)\b`)
 	var found []string
 	for _, r := range resttest.APIRoutes() {
-		if r.Auth == rest.ByGateway || r.Auth == rest.ByAccessToken || r.Body == 96<<10 ||
+		if r.Auth == jwtapi.ByGateway || r.Auth == jwtapi.ByAccessToken || r.Body == 96<<10 ||
 			candidate.MatchString(r.Path) && !administrative.MatchString(r.Path) {
 			found = append(found, strings.Replace(r.Path, "auth/oidc/", "auth/jwt/", 1)) // one method has both names
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/authapi"
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
@@ -200,7 +201,8 @@ func startWithGuests(t *testing.T) *resttest.Client {
 			Operation: "auth/guest/login",
 			Auth:      rest.Public,
 			Vault:     true,
-			Handler:   rest.Login(g.login),
+			Wrapping:  rest.CanWrap,
+			Handler:   authapi.Login(g.login),
 		},
 		{
 			Methods:   "GET",

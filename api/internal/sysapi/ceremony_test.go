@@ -12,7 +12,7 @@ import (
 
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -199,7 +199,7 @@ func TestLocalCeremoniesCanBeTurnedOff(t *testing.T) {
 
 	for _, r := range resttest.CeremonyRoutes() {
 		for method := range strings.FieldsSeq(r.Methods) {
-			if r.Auth == rest.ByShares {
+			if r.Auth == sysapi.ByShares {
 				root.Anonymous().Do(method, resttest.SamplePath(r.Path), nil).
 					WantError(403, wire.InvalidToken, "").
 					WantMessage("unauthenticated_local_ceremonies")
