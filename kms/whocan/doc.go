@@ -4,7 +4,7 @@
 // about each of them, as the gate does. It keeps no index, and doesn't fill the ACL cache of real requests.
 //
 // Invariant: an operation is listed for a set of policies exactly if the gate would allow one of its requests.
-// A test in api/internal/authapi checks this against the route table, and lists the routes that are left out.
+// A test in package api checks this against the route table, and lists the routes that are left out.
 //
 // Start reading at [Service.Lookup]. target.go lists the requests, and evaluate.go applies policies to them.
 // creation.go finds the access that callers can gain by creating tokens.

@@ -11,5 +11,6 @@
 //
 // A test also fails if a handler sends a response that api/openapi.json doesn't describe.
 //
-// This package imports api, so the packages below api/internal can use it only in external tests (package NAME_test).
+// This package imports api, so only external tests (api_test and rest_test) can use it. api/DESIGN.md says where a
+// test belongs.
 package resttest

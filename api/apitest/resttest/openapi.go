@@ -94,7 +94,7 @@ var loadDocument = sync.OnceValue(func() *Document {
 	return &Document{root: root, compiler: compiler}
 })
 
-// readDocument reads api/openapi.json from the working directory of a test in api or in api/internal/NAME.
+// readDocument reads api/openapi.json from the working directory of a test in api or in api/internal/rest.
 func readDocument() []byte {
 	text, err := os.ReadFile("openapi.json")
 	if errors.Is(err, fs.ErrNotExist) {
