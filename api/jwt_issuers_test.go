@@ -274,9 +274,9 @@ func TestWhatIsReadCanBeWrittenBack(t *testing.T) {
 			p.Post(c.path, p.Get(c.path).WantOK().Data().With(fields{"name": "other"})).
 				WantOK().
 				WantWarning("differ from what is stored: name")
-			p.Put(c.path, first.WantOK().Data().With(fields{"nmae": "other"})).
+			p.Put(c.path, first.WantOK().Data().With(fields{"namee": "other"})).
 				WantError(400, wire.UnknownField, "").
-				WantMessage("/nmae")
+				WantMessage("/namee")
 		})
 	}
 }

@@ -172,7 +172,7 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 	root.List("transit/keys?deleted=").WantStatus(200).WantWarning("[deleted]")
 	root.List("transit/keys?limit=1&limit=1&after=a").WantStatus(200).WantNoWarnings()
 	root.List("transit/keys?limit=1&limit=2").WantStatus(200).WantWarning("[limit]")
-	root.Get("transit/keys/k?verison=1&limit=%zz").WantStatus(200).WantWarning("[limit verison]")
+	root.Get("transit/keys/k?versionn=1&limit=%zz").WantStatus(200).WantWarning("[limit versionn]")
 	root.Get("transit/keys/k?canary4711").WantStatus(200).WantWarning("[...]")
 	root.Get("sys/seal-status?x=1").WantStatus(200).WantWarning("[x]")
 	root.Delete("sys/policy/p?force=true").WantStatus(204).WantWarning("[force]")
