@@ -17,7 +17,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
@@ -115,13 +117,13 @@ func TestRouteTable(t *testing.T) {
 			}
 			seen[m+r.Path] = true
 		}
-		if r.Timeout <= 0 || r.Timeout > time.Minute && r.Timeout != rest.Streaming {
+		if r.Timeout <= 0 || r.Timeout > time.Minute && r.Timeout != rest.StreamTimeout {
 			t.Errorf("%s: no time limit", at)
 		}
-		if r.Auth != rest.Public && r.Auth != rest.ByToken && r.Auth != rest.ByClient && r.Auth != rest.ByIssuerClient && r.Auth != rest.ByAccessToken && r.Auth != rest.ByGateway && r.Auth != rest.ByShares && (r.Auth != rest.Always || r.Path != "sys/seal") {
+		if r.Auth != rest.Public && r.Auth != rest.ByToken && r.Auth != jwtapi.ByClient && r.Auth != jwtapi.ByIssuerClient && r.Auth != jwtapi.ByAccessToken && r.Auth != jwtapi.ByGateway && r.Auth != sysapi.ByShares && (r.Auth != rest.ByTokenWithoutAudit || r.Path != "sys/seal") {
 			t.Errorf("%s: no auth kind", at)
 		}
-		if limit := int64(rest.DataBody); r.Body == 0 || r.Body > limit || (r.Auth == rest.Public || r.Auth == rest.ByShares || r.Auth == rest.ByIssuerClient || r.Auth == rest.ByAccessToken) && r.Body > rest.ControlBody {
+		if limit := int64(rest.DataBody); r.Body == 0 || r.Body > limit || (r.Auth == rest.Public || r.Auth == sysapi.ByShares || r.Auth == jwtapi.ByIssuerClient || r.Auth == jwtapi.ByAccessToken) && r.Body > rest.ControlBody {
 			t.Errorf("%s: body limit %d", at, r.Body)
 		}
 		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.Operation) {
@@ -152,7 +154,7 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 			t.Errorf("%s %s needs no token", r.Methods, r.Path)
 		}
 		// Without a token, the handler of such a route gets a call with root rights.
-		if r.Auth == rest.ByShares && !strings.HasPrefix(r.Operation, "sys/generate-root/") && !strings.HasPrefix(r.Operation, "sys/rekey/") {
+		if r.Auth == sysapi.ByShares && !strings.HasPrefix(r.Operation, "sys/generate-root/") && !strings.HasPrefix(r.Operation, "sys/rekey/") {
 			t.Errorf("%s %s needs no token at the node", r.Methods, r.Path)
 		}
 	}
@@ -174,7 +176,7 @@ const (
 
 // needsTokenFrom returns the most trusted address from which a route still requires a token.
 func needsTokenFrom(r *rest.Route) string {
-	if r.Auth == rest.ByShares {
+	if r.Auth == sysapi.ByShares {
 		return elsewhere
 	}
 	return loopback
@@ -189,10 +191,10 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 			for _, tok := range []string{"", "sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"} {
 				w := from(s, needsTokenFrom(r), m, concrete(r.Path), "x", wire.HeaderToken, tok, "Content-Type", formContent)
 				denied := w.Code == http.StatusForbidden && (m == "HEAD" || strings.Contains(w.Body.String(), "permission denied"))
-				if r.Auth == rest.ByClient || r.Auth == rest.ByIssuerClient { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
+				if r.Auth == jwtapi.ByClient || r.Auth == jwtapi.ByIssuerClient { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
 					denied = w.Code == http.StatusUnauthorized && strings.Contains(w.Body.String(), `"error":"invalid_client"`) && w.Header().Get("WWW-Authenticate") != ""
 				}
-				if r.Auth == rest.ByAccessToken { // no issuer has UserInfo here
+				if r.Auth == jwtapi.ByAccessToken { // no issuer has UserInfo here
 					denied = w.Code == http.StatusNotFound
 				}
 				if (r.Auth != rest.Public || r.Path == "sys/metrics") != denied {
@@ -211,7 +213,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	powerless := regexp.MustCompile(`"client_token":"([^"]+)"`).FindStringSubmatch(w.Body.String())[1]
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
 	for _, r := range allRoutes() {
-		if r.Auth == rest.Public || r.Auth == rest.ByAccessToken || r.Operation == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
+		if r.Auth == rest.Public || r.Auth == jwtapi.ByAccessToken || r.Operation == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
 			continue
 		}
 		if r.Path == "sys/internal/specs/openapi" { // see TestOpenAPIDocumentIsServed

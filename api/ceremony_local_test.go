@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 )
 
 func TestRequestsThatWereRelayedAreNotAtTheNode(t *testing.T) {
@@ -54,7 +54,7 @@ func TestLocalCeremoniesCanBeTurnedOff(t *testing.T) {
 	s.Config.NoLocalCeremonies = true
 	for _, r := range ceremonyTable() {
 		for method := range strings.FieldsSeq(r.Methods) {
-			if r.Auth == rest.ByShares {
+			if r.Auth == sysapi.ByShares {
 				wantReply(t, do(s, method, concrete(r.Path), "", ""), 403, "unauthenticated_local_ceremonies")
 			}
 		}

@@ -16,7 +16,7 @@ func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
 		t.Fatalf("%d documents: new public routes must be listed in this test", len(routes))
 	}
 	for i, r := range routes {
-		if r.Path != want[i] || r.Methods != "GET HEAD OPTIONS" || r.Body != rest.NoBody || r.Auth != rest.Public || r.Timeout != rest.Quick || !strings.HasSuffix(r.Summary, ".") {
+		if r.Path != want[i] || r.Methods != "GET HEAD OPTIONS" || r.Body != rest.NoBody || r.Auth != rest.Public || r.HandledAsWrite() || !strings.HasSuffix(r.Summary, ".") {
 			t.Errorf("%+v", r)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/client/jose"
 )
 
@@ -75,7 +75,7 @@ func TestJWTMatrixHasEveryRoute(t *testing.T) {
 	settings := regexp.MustCompile(`^jwt/(issuers|foreign|rotate|rotation|compromise)\b`)
 	var found []string
 	for _, r := range allRoutes() {
-		if r.Auth == rest.ByGateway || r.Auth == rest.ByAccessToken || r.Body == 96<<10 || candidate.MatchString(r.Path) && !settings.MatchString(r.Path) {
+		if r.Auth == jwtapi.ByGateway || r.Auth == jwtapi.ByAccessToken || r.Body == 96<<10 || candidate.MatchString(r.Path) && !settings.MatchString(r.Path) {
 			found = append(found, strings.Replace(r.Path, "auth/oidc/", "auth/jwt/", 1)) // one method has both names
 		}
 	}

@@ -19,7 +19,7 @@ func TestEveryRouteNamesAnOperation(t *testing.T) {
 	t.Parallel()
 	for _, r := range routeTable("/") {
 		op, ok := operation.Named(r.Operation)
-		switch writes := r.Timeout != rest.Quick && !strings.Contains(r.Methods, "GET"); {
+		switch writes := r.HandledAsWrite() && !strings.Contains(r.Methods, "GET"); {
 		case !ok:
 			t.Errorf("%s %s: add a row for %s to audit/operation/table.go", r.Methods, r.Path, r.Operation)
 		case r.Methods == "DELETE" && op.Kind == operation.Read, op.Creates && !writes && r.Operation != "transit/encrypt":

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -37,12 +37,12 @@ func TestDenyOnOnePathOfACeremonyHoldsForAll(t *testing.T) {
 	s := newServer(t)
 	token := createdToken(t, s, `{"policies":["p"]}`)
 	for _, denied := range ceremonyTable() {
-		if denied.Auth != rest.ByShares || denied.Methods != "POST PUT" {
+		if denied.Auth != sysapi.ByShares || denied.Methods != "POST PUT" {
 			continue
 		}
 		writeRules(t, s, "sys/*", "all", denied.Path, "deny")
 		for _, r := range ceremonyTable() {
-			if r.Auth == rest.ByShares && r.Methods == "POST PUT" {
+			if r.Auth == sysapi.ByShares && r.Methods == "POST PUT" {
 				wantAccess(t, s, token, "PUT", r.Path, r.Operation != denied.Operation)
 			}
 		}

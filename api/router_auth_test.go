@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/authapi"
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
@@ -51,7 +52,8 @@ func newServerWithGuests(t *testing.T) *Server {
 	s.KMS.Auth.Register(g)
 	describe := rest.Read(func(*kms.Call) (map[string]string, error) { return map[string]string{"method": "guest"}, nil })
 	guests := rest.NewArea("guests", []*rest.Route{
-		{Methods: "POST", Path: "auth/guest/login", Operation: "auth/guest/login", Auth: rest.Public, Vault: true, Handler: rest.Login(g.login)},
+		{Methods: "POST", Path: "auth/guest/login", Operation: "auth/guest/login", Auth: rest.Public, Vault: true, Wrapping: rest.CanWrap,
+			Handler: authapi.Login(g.login)},
 		{Methods: "GET", Path: "auth/guest/role/{role}", Operation: "auth/guest/role/read", Vault: true, Handler: describe},
 		{Methods: "GET", Path: "auth/guest/rules", Operation: "auth/guest/rules/read", Vault: true, Handler: describe},
 		{Methods: "GET", Path: "auth/guest/config", Operation: "auth/guest/config/read", Vault: true, Handler: describe},

@@ -201,7 +201,7 @@ func TestNoRouteIgnoresTheWrapHeader(t *testing.T) {
 	wrapped := 0
 	for _, r := range append(allRoutes(), documentTable()...) {
 		method, _, _ := strings.Cut(r.Methods, " ")
-		if r.Wrappable() && (r.Timeout == rest.Making || method == "DELETE" || strings.HasSuffix(r.Path, "revoke-self") || r.Path == "sys/step-down") {
+		if r.Wrappable() && (r.Timeout == rest.LongTimeout || method == "DELETE" || strings.HasSuffix(r.Path, "revoke-self") || r.Path == "sys/step-down") {
 			continue // these are slow, or remove what later requests need
 		}
 		w := from(s, loopback, method, concrete(r.Path), "{}", wire.HeaderToken, rootToken, wire.HeaderWrapTTL, "60")
