@@ -356,6 +356,7 @@ func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
 		resttest.WantEqual(t, r.Path+": Body", r.Body, rest.NoBody)
 		resttest.WantEqual(t, r.Path+": Auth", r.Auth, rest.Public)
 		resttest.WantEqual(t, r.Path+": Timeout", r.Timeout, rest.QuickTimeout)
+		resttest.WantEqual(t, r.Path+": HandledAsWrite", r.HandledAsWrite(), false)
 		if !strings.HasSuffix(r.Summary, ".") {
 			t.Errorf("%s: the summary is %q, want a sentence", r.Path, r.Summary)
 		}
