@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 	gojose "github.com/go-jose/go-jose/v4"
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
+	"github.com/signet-kms/signet/api/apitest/resttest"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/jose"
 	local "github.com/signet-kms/signet/client/verify"
@@ -43,22 +44,22 @@ type matrixNode struct {
 
 func newMatrixNode(t *testing.T) *matrixNode {
 	n := &matrixNode{provider: newProvider(t)}
-	n.encrypts("access", "seal")
-	block, _ := pem.Decode([]byte(n.root("GET", "transit/keys/seal", nil).text("data.keys.1.public_key")))
+	n.enableEncryption("access", "seal")
+	block, _ := pem.Decode([]byte(n.Get("transit/keys/seal").Value("data.keys.1.public_key")))
 	public, err := x509.ParsePKIXPublicKey(block.Bytes)
-	n.succeeds(err)
-	sample, err := jose.ParseEncrypted(n.signed("access", nil))
-	n.succeeds(err)
+	n.noError(err)
+	sample, err := jose.ParseEncrypted(n.sign("access", nil))
+	n.noError(err)
 	to := gojose.Recipient{Algorithm: gojose.RSA_OAEP_256, Key: public, KeyID: sample.Header.KID}
 	n.encrypter, err = gojose.NewEncrypter(gojose.A256GCM, to, (&gojose.EncrypterOptions{}).WithContentType("JWT"))
-	n.succeeds(err)
+	n.noError(err)
 	return n
 }
 
-func (n *matrixNode) succeeds(err error) {
-	n.t.Helper()
+func (n *matrixNode) noError(err error) {
+	n.T.Helper()
 	if err != nil {
-		n.t.Fatal(err)
+		n.T.Fatal(err)
 	}
 }
 
@@ -69,9 +70,9 @@ func (n *matrixNode) newName() string {
 
 func (n *matrixNode) encrypt(token string) string {
 	encrypted, err := n.encrypter.Encrypt([]byte(token))
-	n.succeeds(err)
+	n.noError(err)
 	text, err := encrypted.CompactSerialize()
-	n.succeeds(err)
+	n.noError(err)
 	return text
 }
 
@@ -88,26 +89,44 @@ type trustSetup struct {
 }
 
 func (n *matrixNode) trust(kind string) *trustSetup {
-	s := &trustSetup{matrixNode: n, name: n.newName(), idp: mockissuer.Start(n.t)}
+	s := &trustSetup{matrixNode: n, name: n.newName(), idp: mockissuer.Start(n.T)}
 	key, err := x509.ParsePKCS8PrivateKey(s.idp.PrivateKey())
-	n.succeeds(err)
+	n.noError(err)
 	sample, err := jose.Parse(s.idp.Token(nil))
-	n.succeeds(err)
+	n.noError(err)
 	s.key, s.kid = key.(*ecdsa.PrivateKey), sample.Header.KID
 	s.addIssuer(kind)
 
-	role := fields{"user_claim": "sub", "bound_audiences": mockissuer.ClientID, "bound_claims": fields{"team": "shop"}, "token_type": "batch"}
-	s.enable("jwt", s.idp.Config(), role.with(fields{"role_type": "jwt"}))
-	s.enable("oidc", s.idp.Config(), role.with(fields{"allowed_redirect_uris": callback}))
+	role := fields{
+		"user_claim":      "sub",
+		"bound_audiences": mockissuer.ClientID,
+		"bound_claims":    fields{"team": "shop"},
+		"token_type":      "batch",
+	}
+	s.enable("jwt", s.idp.Config(), role.With(fields{"role_type": "jwt"}))
+	s.enable("oidc", s.idp.Config(), role.With(fields{"allowed_redirect_uris": redirectURI}))
 	s.enable("kubernetes", fields{
-		"kubernetes_host": s.idp.URL, "kubernetes_ca_cert": s.idp.CA, "token_reviewer_jwt": "reviewer", "disable_local_ca_jwt": true,
-		"pem_keys": []string{s.idp.PublicKey()}, "issuer": s.idp.URL, "disable_iss_validation": false,
-	}, fields{"bound_service_account_names": "n*", "bound_service_account_namespaces": "shop", "audience": mockissuer.ClientID, "token_type": "batch"})
+		"kubernetes_host":      s.idp.URL,
+		"kubernetes_ca_cert":   s.idp.CA,
+		"token_reviewer_jwt":   "reviewer",
+		"disable_local_ca_jwt": true,
+		"pem_keys":             []string{s.idp.PublicKey()}, "issuer": s.idp.URL, "disable_iss_validation": false,
+	}, fields{
+		"bound_service_account_names":      "n*",
+		"bound_service_account_namespaces": "shop",
+		"audience":                         mockissuer.ClientID,
+		"token_type":                       "batch",
+	})
 	s.idp.Handle("/apis/authentication.k8s.io/v1/tokenreviews", acceptEveryToken)
 
-	begun := s.must(s.mount("oidc")+"/oidc/auth_url", fields{"role": "r", "redirect_uri": callback, "client_nonce": "mine"})
-	to, err := url.Parse(begun.text("data.auth_url"))
-	n.succeeds(err)
+	begun := s.Post(s.mount("oidc")+"/oidc/auth_url", fields{
+		"role":         "r",
+		"redirect_uri": redirectURI,
+		"client_nonce": "mine",
+	}).
+		WantOK()
+	to, err := url.Parse(begun.Value("data.auth_url"))
+	n.noError(err)
 	s.state, s.nonce = to.Query().Get("state"), to.Query().Get("nonce")
 	return s
 }
@@ -115,9 +134,9 @@ func (n *matrixNode) trust(kind string) *trustSetup {
 func (s *trustSetup) mount(typ string) string { return "auth/" + typ + "-" + s.name }
 
 func (s *trustSetup) enable(typ string, config, role fields) {
-	s.must("sys/"+s.mount(typ), fields{"type": typ})
-	s.must(s.mount(typ)+"/config", config)
-	s.must(s.mount(typ)+"/role/r", role)
+	s.Post("sys/"+s.mount(typ), fields{"type": typ}).WantOK()
+	s.Post(s.mount(typ)+"/config", config).WantOK()
+	s.Post(s.mount(typ)+"/role/r", role).WantOK()
 }
 
 // acceptEveryToken stands in for the TokenReview endpoint of a Kubernetes API server.
@@ -129,21 +148,28 @@ func acceptEveryToken(w http.ResponseWriter, r *http.Request) {
 		_ = json.Unmarshal(token.Payload, &claims)
 	}
 	w.WriteHeader(http.StatusCreated)
-	fmt.Fprintf(w, `{"status":{"authenticated":true,"audiences":[%q],"user":{"username":%q,"uid":"u"}}}`, mockissuer.ClientID, claims.Sub)
+	_, _ = fmt.Fprintf(w, `{"status":{"authenticated":true,"audiences":[%q],"user":{"username":%q,"uid":"u"}}}`,
+		mockissuer.ClientID, claims.Sub)
 }
 
 func (s *trustSetup) addIssuer(kind string) {
 	switch kind {
 	case foreignIssuer:
-		(&abroad{s.provider, s.idp, s.name}).write(fields{"audience": mockissuer.ClientID}).ok()
+		(&foreignProvider{s.provider, s.idp, s.name}).write(fields{"audience": mockissuer.ClientID}).WantOK()
 	case ownIssuer:
-		wrapped, err := sdk.WrapKey(awaitWrappingKey(s.t, s.Server), s.idp.PrivateKey())
-		s.succeeds(err)
+		wrapped, err := sdk.WrapKey(s.WrappingKey(), s.idp.PrivateKey())
+		s.noError(err)
 		ciphertext, _ := wrapped.Ciphertext.Value()
-		s.must("jwt/issuers/"+s.name, fields{"issuer": s.idp.URL, "import": fields{"ciphertext": ciphertext, "kid": s.kid}, "deletion_allowed": true})
-		s.must("jwt/issuers/"+s.name+"/profiles/p", fields{
-			"scopes": []string{"openid"}, "encrypt": fields{"transit_key": "seal", "alg": "RSA-OAEP-256", "enc": "A256GCM"},
-		})
+		s.Post("jwt/issuers/"+s.name, fields{
+			"issuer":           s.idp.URL,
+			"import":           fields{"ciphertext": ciphertext, "kid": s.kid},
+			"deletion_allowed": true,
+		}).
+			WantOK()
+		s.Post("jwt/issuers/"+s.name+"/profiles/p", fields{
+			"scopes":  []string{"openid"},
+			"encrypt": fields{"transit_key": "seal", "alg": "RSA-OAEP-256", "enc": "A256GCM"},
+		}).WantOK()
 	}
 }
 
@@ -153,10 +179,10 @@ func (s *trustSetup) move(from, to string) {
 	case to:
 		return
 	case foreignIssuer:
-		s.root("DELETE", "jwt/foreign/"+s.name, nil).ok()
+		s.Delete("jwt/foreign/" + s.name).WantOK()
 	case ownIssuer:
-		s.root("DELETE", "jwt/issuers/"+s.name+"?grace=0s", nil).ok()
-		for s.KMS.Core.Replica.View().Issuer(s.name) != nil { // until the scheduler has destroyed it
+		s.Delete("jwt/issuers/" + s.name + "?grace=0s").WantOK()
+		for s.Server.KMS.Core.Replica.View().Issuer(s.name) != nil { // until the scheduler has destroyed it
 			time.Sleep(10 * time.Millisecond)
 		}
 	}
@@ -172,14 +198,21 @@ type matrixToken struct {
 func (s *trustSetup) faultyToken(f tokenFault) *matrixToken {
 	name, now := s.newName(), time.Now().Unix()
 	t := &matrixToken{claims: fields{
-		"iss": s.idp.URL, "aud": mockissuer.ClientID, "sub": matrixAccount + name, "client_id": name, "jti": name, "iat": now - 10, "exp": now + 3500,
-		"scope": "openid", "typ": "Bearer", "team": "shop", "nonce": s.nonce,
-	}.with(f.claims)}
+		"iss":       s.idp.URL,
+		"aud":       mockissuer.ClientID,
+		"sub":       matrixAccount + name,
+		"client_id": name,
+		"jti":       name,
+		"iat":       now - 10,
+		"exp":       now + 3500,
+		"scope":     "openid", "typ": "Bearer", "team": "shop", "nonce": s.nonce,
+	}.With(f.claims)}
 	encode := base64.RawURLEncoding.EncodeToString
-	input := encode(mustMarshal(s.t, fields{"alg": "ES256", "kid": s.kid}.with(f.header))) + "." + encode(mustMarshal(s.t, t.claims))
+	input := encode(resttest.Marshal(s.T,
+		fields{"alg": "ES256", "kid": s.kid}.With(f.header))) + "." + encode(resttest.Marshal(s.T, t.claims))
 	digest := sha256.Sum256([]byte(input))
 	r, v, err := ecdsa.Sign(rand.Reader, s.key, digest[:])
-	s.succeeds(err)
+	s.noError(err)
 	t.text = input + "." + encode(append(r.FillBytes(make([]byte, 32)), v.FillBytes(make([]byte, 32))...))
 	if f.damage != nil {
 		t.text = f.damage(t.text)
@@ -192,8 +225,14 @@ func (s *trustSetup) faultyToken(f tokenFault) *matrixToken {
 
 // callback finishes an OIDC login in which the provider returns the token.
 func (s *trustSetup) callback(token string) jose.Reason {
-	s.idp.Handle(mockissuer.TokenPath, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"id_token":%q}`, token) })
-	return loginResult(s.root("POST", s.mount("oidc")+"/oidc/callback", fields{"state": s.state, "code": "c", "client_nonce": "mine"}))
+	s.idp.Handle(mockissuer.TokenPath, func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprintf(w, `{"id_token":%q}`, token)
+	})
+	return loginResult(s.Post(s.mount("oidc")+"/oidc/callback", fields{
+		"state":        s.state,
+		"code":         "c",
+		"client_nonce": "mine",
+	}))
 }
 
 // userInfo sends each request from a new address, and repeats it while the node limits requests without a credential.
@@ -201,21 +240,20 @@ func (s *trustSetup) userInfo(token string) jose.Reason {
 	for ; ; time.Sleep(10 * time.Millisecond) {
 		s.names++
 		remote := fmt.Sprintf("[2001:db8:%x::1]:1", s.names)
-		w := from(s.Server, remote, "GET", "/issuers/"+s.name+"/userinfo", "", "Authorization", "Bearer "+token)
-		if w.Code != http.StatusTooManyRequests {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return auditedReason(answer{w, s.t, s.records}, w.Code == http.StatusOK)
+		resp := s.Anonymous().From(remote).WithHeaders("Authorization", "Bearer "+token).
+			Get("/issuers/" + s.name + "/userinfo")
+		if resp.Code != http.StatusTooManyRequests {
+			return auditedReason(resp, resp.Code == http.StatusOK)
 		}
 	}
 }
 
 func (s *trustSetup) status(token string) jose.Reason {
-	a := s.must("jwt/status/"+s.name, fields{"token": token})
-	for a.text("data.done") != "true" {
-		a = s.must("jwt/status/"+s.name, fields{"token": token, "id": a.text("data.id")})
+	resp := s.Post("jwt/status/"+s.name, fields{"token": token}).WantOK()
+	for resp.Value("data.done") != "true" {
+		resp = s.Post("jwt/status/"+s.name, fields{"token": token, "id": resp.Value("data.id")}).WantOK()
 	}
-	if a.text("data.state") == "active" {
+	if resp.Value("data.state") == "active" {
 		return jose.ReasonNone
 	}
 	return rejected
@@ -229,21 +267,26 @@ func (s *trustSetup) verifier(checkRevocation bool) *local.Verifier {
 		local.HTTPClient(&http.Client{Transport: s}), local.Logger(slog.New(slog.DiscardHandler)),
 	}
 	if checkRevocation {
-		token := func(context.Context) (string, error) { return rootToken, nil }
-		options = append(options, local.CheckRevocation(local.Revocation{Token: token, WhenDown: local.Accept, URL: at + "/introspect"}))
+		token := func(context.Context) (string, error) { return resttest.RootToken, nil }
+		options = append(options, local.CheckRevocation(local.Revocation{
+			Token:    token,
+			WhenDown: local.Accept,
+			URL:      at + "/introspect",
+		}))
 	}
 	v, err := local.New(s.idp.URL, options...)
-	s.succeeds(err)
-	s.t.Cleanup(v.Close)
+	s.noError(err)
+	s.T.Cleanup(v.Close)
 	return v
 }
 
 // RoundTrip ignores the request's deadline, so that a busy machine does not look like an outage.
 func (s *trustSetup) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body == nil {
-		return from(s.Server, loopback, r.Method, r.URL.Path, "").Result(), nil
+		return s.Anonymous().Do(r.Method, r.URL.Path, nil).Result(), nil
 	}
 	body, err := io.ReadAll(r.Body)
-	w := from(s.Server, loopback, r.Method, r.URL.Path, string(body), "Authorization", r.Header.Get("Authorization"), "Content-Type", formContent)
-	return w.Result(), err
+	resp := s.Anonymous().WithHeaders("Authorization", r.Header.Get("Authorization"), "Content-Type",
+		resttest.FormContent).Do(r.Method, r.URL.Path, string(body))
+	return resp.Result(), err
 }

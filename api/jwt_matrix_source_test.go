@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"errors"
@@ -14,7 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/client/jose"
 )
 
@@ -26,15 +27,19 @@ func TestJWTMatrixHasEveryReason(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	reasons, faults := jose.Reasons(), tokenFaults()
+
 	for _, m := range regexp.MustCompile(`Reason += "(\w+)"`).FindAllSubmatch(source, -1) { // in case Reasons lacks one
 		reasons = append(reasons, jose.Reason(m[1]))
 	}
+
 	for _, reason := range reasons {
 		if !slices.ContainsFunc(faults, func(f tokenFault) bool { return f.reason == reason }) {
 			t.Errorf("no token in tokenFaults is rejected as %s: add one", reason)
 		}
 	}
+
 	for _, e := range jwtEntryPoints() {
 		for name := range e.accepts {
 			if !slices.ContainsFunc(faults, func(f tokenFault) bool { return f.name == name }) {
@@ -72,14 +77,18 @@ func checkListed(t *testing.T, found []string, ofEntry func(entryPoint) string, 
 func TestJWTMatrixHasEveryRoute(t *testing.T) {
 	t.Parallel()
 	candidate := regexp.MustCompile(`^(jwt|/issuers)/|/(login|explain|callback)$`)
-	settings := regexp.MustCompile(`^jwt/(issuers|foreign|rotate|rotation|compromise)\b`)
+	administrative := regexp.MustCompile(`^jwt/(issuers|foreign|rotate|rotation|compromise)\b`)
 	var found []string
-	for _, r := range allRoutes() {
-		if r.Auth == rest.ByGateway || r.Auth == rest.ByAccessToken || r.Body == 96<<10 || candidate.MatchString(r.Path) && !settings.MatchString(r.Path) {
+	for _, r := range resttest.APIRoutes() {
+		if r.Auth == jwtapi.ByGateway || r.Auth == jwtapi.ByAccessToken || r.Body == 96<<10 ||
+			candidate.MatchString(r.Path) && !administrative.MatchString(r.Path) {
 			found = append(found, strings.Replace(r.Path, "auth/oidc/", "auth/jwt/", 1)) // one method has both names
 		}
 	}
-	const issues, revokes, noJWT = "it issues tokens, and takes no JWT", "it only revokes the token", "it takes no JWT"
+
+	const issues = "it issues tokens, and takes no JWT"
+	const revokes = "it only revokes the token"
+	const noJWT = "it takes no JWT"
 	checkListed(t, found, func(e entryPoint) string { return e.route }, map[string]string{
 		"jwt/sign/{issuer}/{profile}":  issues,
 		"jwt/grant/{issuer}/{profile}": issues,
@@ -113,12 +122,15 @@ func TestJWTMatrixHasEveryCallerOfTheParser(t *testing.T) {
 		"cmd/signet-kube.publicKey.madeSignatureOf": "it checks which key signed a token that it has just requested",
 		"docs/examples/login.hintsAtOther":          "id_token_hint can only cause a refusal",
 	}
+
 	packages := map[string][]string{}
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case path != ".." && d.IsDir() && (d.Name()[0] == '.' || slices.Contains([]string{"scripts", "apitest", "testdata", "node_modules"}, d.Name())):
+		case path != ".." && d.IsDir() &&
+			(d.Name()[0] == '.' ||
+				slices.Contains([]string{"scripts", "apitest", "testdata", "node_modules"}, d.Name())):
 			return filepath.SkipDir
 		case strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go"):
 			packages[filepath.Dir(path)] = append(packages[filepath.Dir(path)], path)
@@ -128,10 +140,13 @@ func TestJWTMatrixHasEveryCallerOfTheParser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var found []string
 	for dir, files := range packages {
-		found = append(found, parserCallers(t, strings.TrimPrefix(filepath.ToSlash(dir), "../"), files, others)...)
+		found = append(found,
+			parserCallers(t, strings.TrimPrefix(filepath.ToSlash(dir), "../"), files, others)...)
 	}
+
 	checkListed(t, found, func(e entryPoint) string { return e.function }, others)
 }
 

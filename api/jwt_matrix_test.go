@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"cmp"
@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
+	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/client/jose"
 	local "github.com/signet-kms/signet/client/verify"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/scripts/support/testtier"
 )
 
@@ -38,13 +38,19 @@ type tokenFault struct {
 func tokenFaults() []tokenFault {
 	revoke := func(field string) func(*trustSetup, *matrixToken) {
 		return func(s *trustSetup, t *matrixToken) {
-			s.must("jwt/revoke/"+s.name, fields{field: t.claims.with(fields{"token": t.text})[field]})
+			s.Post("jwt/revoke/"+s.name, fields{field: t.claims.With(fields{"token": t.text})[field]}).WantOK()
 		}
 	}
-	compromise := func(s *trustSetup, _ *matrixToken) { s.must("jwt/compromise/"+s.name, fields{"kid": s.kid}) }
+	compromise := func(s *trustSetup, _ *matrixToken) {
+		s.Post("jwt/compromise/"+s.name, fields{"kid": s.kid}).WantOK()
+	}
 	now := time.Now().Unix()
 	return []tokenFault{
-		{name: "four segments", reason: jose.ReasonMalformed, damage: func(token string) string { return token + ".AAAA" }},
+		{
+			name:   "four segments",
+			reason: jose.ReasonMalformed,
+			damage: func(token string) string { return token + ".AAAA" },
+		},
 		{name: "alg none", reason: jose.ReasonMalformed, header: fields{"alg": "none"}},
 		{name: "crit header", reason: jose.ReasonMalformed, header: fields{"crit": []string{"x"}}},
 		{name: "wrong signature", reason: jose.ReasonBadSignature, damage: func(token string) string {
@@ -53,34 +59,47 @@ func tokenFaults() []tokenFault {
 		{name: "unknown kid", reason: jose.ReasonUnknownKey, header: fields{"kid": "other"}},
 		{name: "suspended key", reason: jose.ReasonUnknownKey, ofKey: true, madeAt: ownIssuer, checkAt: ownIssuer,
 			then: func(s *trustSetup, _ *matrixToken) {
-				s.must("jwt/issuers/"+s.name+"/state", fields{"version": 1, "state": "suspended"})
+				s.Post("jwt/issuers/"+s.name+"/state", fields{"version": 1, "state": "suspended"}).WantOK()
 			}},
-		{name: "ID token", reason: jose.ReasonWrongType, claims: fields{"jti": jose.NewJTI(jose.IDToken, &[16]byte{}), "typ": "ID"}},
+		{
+			name:   "ID token",
+			reason: jose.ReasonWrongType,
+			claims: fields{"jti": jose.NewJTI(jose.IDToken, &[16]byte{}), "typ": "ID"},
+		},
 		{name: "wrong iss", reason: jose.ReasonWrongIssuer, claims: fields{"iss": "https://other.example"}},
 		{name: "wrong aud", reason: jose.ReasonWrongAudience, claims: fields{"aud": "other"}},
 		{name: "expired", reason: jose.ReasonExpired, claims: fields{"iat": now - 7200, "exp": now - 3600}},
 		{name: "nbf in the future", reason: jose.ReasonNotYetValid, claims: fields{"nbf": now + 3000}},
 		{name: "revoked by token", reason: jose.ReasonRevoked, then: revoke("token")},
-		{name: "revoked by token, no jti", reason: jose.ReasonRevoked, claims: fields{"jti": nil}, then: revoke("token")},
+		{
+			name:   "revoked by token, no jti",
+			reason: jose.ReasonRevoked,
+			claims: fields{"jti": nil},
+			then:   revoke("token"),
+		},
 		{name: "revoked by jti", reason: jose.ReasonRevoked, then: revoke("jti")},
 		{name: "revoked by sub", reason: jose.ReasonRevoked, then: revoke("sub")},
 		{name: "revoked by client", reason: jose.ReasonRevoked, madeAt: ownIssuer, then: revoke("client_id")},
 		{name: "blocked application", reason: jose.ReasonRevoked, madeAt: ownIssuer, checkAt: ownIssuer,
 			then: func(s *trustSetup, t *matrixToken) {
 				at := "identity/applications/" + t.claims["client_id"].(string)
-				s.must(at, fields{})
-				s.must(at+"/block", fields{"reason": "a test"})
+				s.Post(at, fields{}).WantOK()
+				s.Post(at+"/block", fields{"reason": "a test"}).WantOK()
 			}},
 		{name: "compromised key", reason: jose.ReasonKeyCompromised, ofKey: true, madeAt: ownIssuer, then: compromise},
-		{name: "compromised key, no kid", reason: jose.ReasonKeyCompromised, ofKey: true, madeAt: ownIssuer, then: compromise,
+		{name: "compromised key, no kid", reason: jose.ReasonKeyCompromised, ofKey: true, madeAt: ownIssuer,
+			then:   compromise,
 			header: fields{"kid": nil}},
 		{name: "bound by DPoP", reason: jose.ReasonBadProof,
 			claims: fields{"jti": jose.NewJTI(jose.Bound, &[16]byte{}), "cnf": fields{"jkt": pkceChallenge}}},
-		{name: "bound to a certificate", reason: jose.ReasonWrongType, checkAt: foreignIssuer, // in Signet's tokens it is a custom claim
+		// In Signet's tokens it is a custom claim.
+		{name: "bound to a certificate", reason: jose.ReasonWrongType, checkAt: foreignIssuer,
 			claims: fields{"cnf": fields{"x5t#S256": pkceChallenge}}},
 		{name: "missing scope", reason: jose.ReasonInsufficientScope, claims: fields{"scope": "other"}},
 		{name: "used up", reason: jose.ReasonReplayed, then: func(s *trustSetup, t *matrixToken) {
-			s.must("jwt/verify/"+s.name, fields{"token": t.text, "single_use": true}).has("data.active", "true")
+			s.Post("jwt/verify/"+s.name, fields{"token": t.text, "single_use": true}).
+				WantOK().
+				WantValue("data.active", "true")
 		}},
 	}
 }
@@ -129,72 +148,104 @@ func jwtEntryPoints() []entryPoint {
 	demands := fields{"audience": audience, "scope": "openid"}
 	verifyWith := func(more fields) func(*trustSetup, string) jose.Reason {
 		return func(s *trustSetup, token string) jose.Reason {
-			return verdictOf(s.must("jwt/verify/"+s.name, demands.with(more).with(fields{"token": token})), "data")
+			return verifyResult(s.Post("jwt/verify/"+s.name, demands.With(more).With(fields{"token": token})).WantOK(),
+				"data")
 		}
 	}
 	gateway := func(query string) func(*trustSetup, string) jose.Reason {
 		return func(s *trustSetup, token string) jose.Reason {
-			a := s.send("GET", "/v1/jwt/authorize/"+s.name+"?scope=openid&audience="+audience+query, "",
-				wire.HeaderToken, rootToken, "Authorization", "Bearer "+token)
-			return auditedReason(a, a.Code == 200)
+			resp := s.WithHeaders("Authorization", "Bearer "+token).
+				Get("jwt/authorize/" + s.name + "?scope=openid&audience=" + audience + query)
+			return auditedReason(resp, resp.Code == 200)
 		}
 	}
 	introspect := func(path, accept string) func(*trustSetup, string) jose.Reason {
 		return func(s *trustSetup, token string) jose.Reason {
-			a := s.send("POST", strings.Replace(path, "NAME", s.name, 1), url.Values{"token": {token}, "audience": {audience}}.Encode(),
-				wire.HeaderToken, rootToken, "Content-Type", formContent, "Accept", accept).ok()
-			return auditedReason(a, a.text("active") == "true" || a.Body.String() == token)
+			resp := s.WithHeaders("Content-Type", resttest.FormContent, "Accept", accept).
+				Post(strings.Replace(path, "NAME", s.name, 1),
+					url.Values{"token": {token}, "audience": {audience}}.Encode()).
+				WantOK()
+			return auditedReason(resp, resp.Value("active") == "true" || resp.Body.String() == token)
 		}
 	}
 	login := func(mount, endpoint string) func(*trustSetup, string) jose.Reason {
 		return func(s *trustSetup, token string) jose.Reason {
-			return loginResult(s.root("POST", s.mount(mount)+"/"+endpoint, fields{"role": "r", "jwt": token}))
+			return loginResult(s.Post(s.mount(mount)+"/"+endpoint, fields{"role": "r", "jwt": token}))
 		}
 	}
-	jwtLogin := except(roleDecides, "missing scope").and("ID tokens are what most issuers provide for a login", "ID token")
+	jwtLogin := except(roleDecides, "missing scope").and("ID tokens are what most issuers provide for a login",
+		"ID token")
 	kubeLogin := except(roleDecides, "missing scope", "ID token").
 		and("the API server checks nbf, and its stand-in here accepts every token", "nbf in the future").
 		and("keys in PEM have no kid", "unknown kid")
 	introspection := except("the caller reads the scope from the response", "missing scope")
-	anyAudience := except("UserInfo serves the access tokens of every API (OpenID Connect Core 1.0, section 5.3)", "wrong aud")
+	anyAudience := except("UserInfo serves the access tokens of every API (OpenID Connect Core 1.0, section 5.3)",
+		"wrong aud")
 	return []entryPoint{
 		{name: "verify", function: service + "Verify", route: "jwt/verify/{issuer}", try: verifyWith(nil)},
 		{name: "verify, batch", try: func(s *trustSetup, token string) jose.Reason {
-			return verdictOf(s.must("jwt/verify/"+s.name, demands.with(fields{"batch_input": []fields{{"token": token}}})), "data.batch_results.0")
+			return verifyResult(
+				s.Post("jwt/verify/"+s.name, demands.With(fields{"batch_input": []fields{{"token": token}}})).WantOK(),
+				"data.batch_results.0")
 		}},
-		{name: "verify, allow_bound", try: verifyWith(fields{"allow_bound": true}), accepts: except(callerProof, "bound by DPoP")},
+		{
+			name:    "verify, allow_bound",
+			try:     verifyWith(fields{"allow_bound": true}),
+			accepts: except(callerProof, "bound by DPoP"),
+		},
 		{name: "decrypt", function: service + "Decrypt", route: "jwt/decrypt/{issuer}", ownOnly: true,
 			try: func(s *trustSetup, token string) jose.Reason {
-				return verdictOf(s.must("jwt/decrypt/"+s.name, demands.with(fields{"token": s.encrypt(token)})), "data")
+				return verifyResult(
+					s.Post("jwt/decrypt/"+s.name, demands.With(fields{"token": s.encrypt(token)})).WantOK(), "data")
 			}},
 		{name: "gateway", function: service + "Authorize", route: "jwt/authorize/{issuer}", try: gateway("")},
 		{name: "gateway, unwrap", try: gateway("&jwt=1")},
 		{name: "introspection", function: service + "Introspect", route: "jwt/introspect/{issuer}", ownOnly: true,
-			try: introspect("/v1/jwt/introspect/NAME", "*/*"), accepts: introspection.and(callerProof, "bound by DPoP")},
+			try:     introspect("/v1/jwt/introspect/NAME", "*/*"),
+			accepts: introspection.and(callerProof, "bound by DPoP")},
 		{name: "introspection at the issuer", route: "/issuers/{issuer}/introspect", ownOnly: true,
-			try: introspect("/issuers/NAME/introspect", "*/*"), accepts: introspection.and(callerProof, "bound by DPoP")},
-		{name: "introspection, unwrap", ownOnly: true, try: introspect("/issuers/NAME/introspect", mediaJWT), accepts: introspection},
-		{name: "UserInfo", function: service + "UserInfo", route: "/issuers/{issuer}/userinfo", ownOnly: true, try: (*trustSetup).userInfo, accepts: anyAudience},
+			try:     introspect("/issuers/NAME/introspect", "*/*"),
+			accepts: introspection.and(callerProof, "bound by DPoP")},
+		{
+			name:    "introspection, unwrap",
+			ownOnly: true,
+			try:     introspect("/issuers/NAME/introspect", mediaJWT),
+			accepts: introspection,
+		},
+		{
+			name:     "UserInfo",
+			function: service + "UserInfo",
+			route:    "/issuers/{issuer}/userinfo",
+			ownOnly:  true,
+			try:      (*trustSetup).userInfo,
+			accepts:  anyAudience,
+		},
 		{name: "UserInfo, encrypted", ownOnly: true, accepts: anyAudience,
 			try: func(s *trustSetup, token string) jose.Reason { return s.userInfo(s.encrypt(token)) }},
-		{name: "status", function: service + "Examine", route: "jwt/status/{issuer}", ownOnly: true, try: (*trustSetup).status,
-			accepts: except("it reports a token's state to an auditor, and grants no access", "wrong aud", "missing scope", "bound by DPoP")},
+		{name: "status", function: service + "Examine", route: "jwt/status/{issuer}", ownOnly: true,
+			try: (*trustSetup).status,
+			accepts: except("it reports a token's state to an auditor, and grants no access", "wrong aud",
+				"missing scope", "bound by DPoP")},
 
 		{name: "jwt login", function: "kms/auth/jwtauth.Service.Login", route: "auth/jwt/login", login: true,
 			try: login("jwt", "login"), accepts: jwtLogin},
 		{name: "jwt explain", function: "kms/auth/jwtauth.Service.Explain", route: "auth/jwt/explain", login: true,
 			try: login("jwt", "explain"), accepts: jwtLogin},
-		{name: "OIDC callback", function: "kms/auth/jwtauth.Service.Callback", route: "auth/jwt/oidc/callback", login: true,
-			try:     (*trustSetup).callback,
-			accepts: jwtLogin.and("Signet gets the token from the provider, so no client presents it", "bound by DPoP", "bound to a certificate")},
-		{name: "kubernetes login", function: "kms/auth/kubeauth.Service.Login", route: "auth/kubernetes/login", login: true,
-			try: login("kubernetes", "login"), accepts: kubeLogin},
-		{name: "kubernetes explain", function: "kms/auth/kubeauth.Service.Explain", route: "auth/kubernetes/explain", login: true,
-			try: login("kubernetes", "explain"), accepts: kubeLogin},
+		{name: "OIDC callback", function: "kms/auth/jwtauth.Service.Callback", route: "auth/jwt/oidc/callback",
+			login: true,
+			try:   (*trustSetup).callback,
+			accepts: jwtLogin.and("Signet gets the token from the provider, so no client presents it", "bound by DPoP",
+				"bound to a certificate")},
+		{name: "kubernetes login", function: "kms/auth/kubeauth.Service.Login", route: "auth/kubernetes/login",
+			login: true,
+			try:   login("kubernetes", "login"), accepts: kubeLogin},
+		{name: "kubernetes explain", function: "kms/auth/kubeauth.Service.Explain", route: "auth/kubernetes/explain",
+			login: true,
+			try:   login("kubernetes", "explain"), accepts: kubeLogin},
 
 		{name: "client/verify, Verify", function: "client/verify.Verifier.Verify", ownOnly: true,
 			try: func(s *trustSetup, token string) jose.Reason {
-				_, err := s.verifier(true).Verify(s.t.Context(), token, "openid")
+				_, err := s.verifier(true).Verify(s.T.Context(), token, "openid")
 				return verifierResult(err)
 			}},
 		{name: "client/verify, VerifyRequest", function: "client/verify.Verifier.VerifyRequest", ownOnly: true,
@@ -206,17 +257,25 @@ func jwtEntryPoints() []entryPoint {
 			try: func(s *trustSetup, token string) jose.Reason {
 				w := httptest.NewRecorder()
 				s.verifier(true).Require("openid")(http.NotFoundHandler()).ServeHTTP(w, bearerRequest(token))
-				return map[int]jose.Reason{404: jose.ReasonNone, 401: rejected, 403: rejected, 400: "status 400", 503: "status 503"}[w.Code]
+				return map[int]jose.Reason{
+					404: jose.ReasonNone,
+					401: rejected,
+					403: rejected,
+					400: "status 400",
+					503: "status 503",
+				}[w.Code]
 			}},
 		{name: "client/verify, JWKS only", ownOnly: true,
 			try: func(s *trustSetup, token string) jose.Reason {
-				_, err := s.verifier(false).Verify(s.t.Context(), token, "openid")
+				_, err := s.verifier(false).Verify(s.T.Context(), token, "openid")
 				return verifierResult(err)
 			},
-			accepts: except(onlyJWKS, "revoked by token", "revoked by token, no jti", "revoked by jti", "revoked by sub", "revoked by client",
+			accepts: except(onlyJWKS, "revoked by token", "revoked by token, no jti", "revoked by jti",
+				"revoked by sub", "revoked by client",
 				"blocked application", "used up")},
 
-		{name: "verify, single_use", try: verifyWith(fields{"single_use": true})}, // last, because it uses the valid token up
+		// last, because it uses the valid token up.
+		{name: "verify, single_use", try: verifyWith(fields{"single_use": true})},
 	}
 }
 
@@ -226,30 +285,30 @@ func bearerRequest(token string) *http.Request {
 	return r
 }
 
-// verdictOf returns the reason in a verdict of jwt/verify or jwt/decrypt.
-func verdictOf(a answer, at string) jose.Reason {
-	if a.text(at+".active") == "true" {
+// verifyResult returns the reason in a verdict of jwt/verify or jwt/decrypt.
+func verifyResult(resp *resttest.Response, at string) jose.Reason {
+	if resp.Value(at+".active") == "true" {
 		return jose.ReasonNone
 	}
-	return jose.Reason(cmp.Or(a.text(at+".reason"), a.Body.String()))
+	return jose.Reason(cmp.Or(resp.Value(at+".reason"), resp.Body.String()))
 }
 
 // auditedReason returns the reason of an endpoint that tells it only to the audit log.
-func auditedReason(a answer, accepted bool) jose.Reason {
+func auditedReason(resp *resttest.Response, accepted bool) jose.Reason {
 	if accepted {
 		return jose.ReasonNone
 	}
-	return jose.Reason(cmp.Or(a.record().Fields["reason"], a.Body.String()))
+	return jose.Reason(cmp.Or(resp.Record().Fields["reason"], resp.Body.String()))
 }
 
-func loginResult(a answer) jose.Reason {
+func loginResult(resp *resttest.Response) jose.Reason {
 	switch {
-	case a.text("auth.client_token") != "", a.text("data.accepted") == "true":
+	case resp.Value("auth.client_token") != "", resp.Value("data.accepted") == "true":
 		return jose.ReasonNone
-	case a.text("data.accepted") == "false", a.Code < 500 && a.record().Fields["cause"] != "":
+	case resp.Value("data.accepted") == "false", resp.Code < 500 && resp.Record().Fields["cause"] != "":
 		return rejected
 	}
-	return jose.Reason(a.Body.String())
+	return jose.Reason(resp.Body.String())
 }
 
 func verifierResult(err error) jose.Reason {
@@ -268,6 +327,7 @@ func TestEveryEntryPointRejectsEveryBadJWT(t *testing.T) {
 	testtier.SkipIfQuick(t, "sets up a dozen issuers and sends over a thousand requests")
 	t.Parallel()
 	node := newMatrixNode(t)
+
 	for _, kinds := range [][2]string{
 		{ownIssuer, ownIssuer}, {foreignIssuer, foreignIssuer},
 		{ownIssuer, foreignIssuer}, {foreignIssuer, ownIssuer},
@@ -296,7 +356,9 @@ func (n *matrixNode) cross(before, after string, faults ...tokenFault) {
 	}
 	s.move(before, after)
 	entries := slices.DeleteFunc(jwtEntryPoints(), func(e entryPoint) bool {
-		return e.ownOnly && after != ownIssuer || !e.login && after == noIssuer
+		lacksOwnIssuer := e.ownOnly && after != ownIssuer
+		lacksIssuer := !e.login && after == noIssuer
+		return lacksOwnIssuer || lacksIssuer
 	})
 	for i, f := range faults {
 		for _, e := range entries {
@@ -304,8 +366,12 @@ func (n *matrixNode) cross(before, after string, faults ...tokenFault) {
 			if e.accepts[f.name] != "" {
 				want = jose.ReasonNone
 			}
-			if got := e.try(s, tokens[i].text); got != want && (got != rejected || want == jose.ReasonNone) {
-				n.t.Errorf("%s, then %s: %s: %s: got %q, want %q", before, after, e.name, f.name, cmp.Or(got, "accepted"), cmp.Or(want, "accepted"))
+
+			got := e.try(s, tokens[i].text)
+			rejectedWithoutReason := got == rejected && want != jose.ReasonNone
+			if got != want && !rejectedWithoutReason {
+				n.T.Errorf("%s, then %s: %s: %s: got %q, want %q", before, after, e.name, f.name,
+					cmp.Or(got, "accepted"), cmp.Or(want, "accepted"))
 			}
 		}
 	}

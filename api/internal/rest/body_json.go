@@ -23,11 +23,12 @@ const maxJSONDepth = 64 // maximum nesting depth of JSON
 
 var (
 	errNotObject = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
-	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
+	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON,
+		"the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
 )
 
-// byteOrderMark may precede a body.
-const byteOrderMark = "\ufeff"
+// ByteOrderMark may precede a body.
+const ByteOrderMark = "\ufeff"
 
 // Decoder options. Vault-compatible paths accept unknown and duplicate fields, because Vault
 // clients and their proxies send them. Signet's own paths refuse both. Field names are always
@@ -42,6 +43,11 @@ var (
 // on Signet's own paths, which makes an unknown field an error. On Vault-compatible paths, unknown
 // fields are listed in the returned warning. Errors and warnings name fields, but never quote a value.
 func DecodeJSON(body []byte, into any, own bool) (warning string, err error) {
+	return decodeJSON(body, into, own, nil)
+}
+
+// decodeJSON is DecodeJSON with a route's ResetValues.
+func decodeJSON(body []byte, into any, own bool, resetValues map[string]any) (warning string, err error) {
 	body = TrimJSON(body)
 	if len(body) == 0 || string(body) == "null" {
 		return "", nil
@@ -66,7 +72,7 @@ func DecodeJSON(body []byte, into any, own bool) (warning string, err error) {
 	if err != nil {
 		return "", inField(badBody(err, body), err, reflect.TypeOf(into))
 	}
-	resetEmptySettings(body, into)
+	resetEmptySettings(body, into, resetValues)
 	cleanCredentials(into)
 	return warning, nil
 }
@@ -84,7 +90,7 @@ func unmarshal(body []byte, into any, options json.Options, own bool) error {
 
 // TrimJSON removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
 func TrimJSON(body []byte) []byte {
-	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(byteOrderMark)))
+	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(ByteOrderMark)))
 }
 
 // notObject returns the error for a body that does not start with "{".
@@ -96,7 +102,8 @@ func notObject(body []byte) error {
 	case err != nil || body[0] == '"' || body[0] == '[' || savedtext.DescribeJSONError(text) == "":
 		return errNotObject
 	}
-	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON,
+		errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
 }
 
 // badBody converts a decoding error into one that names the field and its expected type. It never
@@ -110,7 +117,8 @@ func badBody(err error, body []byte) error {
 	if errors.As(err, &semantic) {
 		where := string(semantic.JSONPointer)
 		if errors.Is(err, json.ErrUnknownName) {
-			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this endpoint rejects unknown fields")
+			return errs.New(http.StatusBadRequest, wire.UnknownField,
+				"unknown field "+kms.Quote(where)+"; this endpoint rejects unknown fields")
 		}
 		why := "wrong type" + wantedType(semantic.GoType)
 		for _, want := range wireErrors {
@@ -121,7 +129,8 @@ func badBody(err error, body []byte) error {
 		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
 	}
 	if errors.Is(err, jsontext.ErrDuplicateName) {
-		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.DescribeDuplicateName(body))
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON,
+			"the body names a field twice: "+savedtext.DescribeDuplicateName(body))
 	}
 	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
 }
@@ -187,8 +196,9 @@ func wantedType(t reflect.Type) string {
 }
 
 var wireErrors = []error{
-	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
-	wire.ErrWantBoundClaims, errJSONInString,
+	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool,
+	wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap,
+	wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues, wire.ErrWantBoundClaims, errJSONInString,
 }
 
 // TooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.
@@ -219,4 +229,102 @@ func TooDeep(b []byte) bool {
 		}
 	}
 	return false
+}
+
+var errJSONInString = errors.New(
+	"the JSON in the string is invalid, or has an unknown field or a value of the wrong type")
+
+// weakJSON reads plain Go booleans, lists, maps, and structs in the forms that the types of package wire accept. On
+// Signet's own paths it rejects "", which may come from an unset variable, and would lift a limit or a check.
+func weakJSON(own bool) json.Options {
+	return json.WithUnmarshalers(json.JoinUnmarshalers(
+		json.UnmarshalFunc(func(raw []byte, to *bool) error {
+			var b wire.Bool
+			if b.UnmarshalJSON(raw) != nil || string(raw) == `""` {
+				return wire.ErrWantBool
+			}
+			*to = b.Value
+			return nil
+		}),
+		json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to any) error {
+			t := reflect.TypeOf(to).Elem()
+			if !isOtherForm(dec.PeekKind(), t) {
+				return errors.ErrUnsupported // selects the default
+			}
+			raw, err := dec.ReadValue()
+			if err != nil {
+				return err
+			}
+			return decodeOtherForm(raw, to, own)
+		}),
+	))
+}
+
+// isOtherForm reports whether t is a plain list, map, or struct that a JSON value of the given kind may stand for,
+// although the default decoder rejects that kind.
+func isOtherForm(kind jsontext.Kind, t reflect.Type) bool {
+	switch {
+	case decodesItself(t):
+	case t.Kind() == reflect.Map, t.Kind() == reflect.Struct:
+		return kind == '"' || kind == '['
+	case t.Kind() == reflect.Slice && t.Elem().Kind() != reflect.Uint8:
+		return kind == '"' || kind == '{'
+	}
+	return false
+}
+
+func decodesItself(t reflect.Type) bool {
+	pointer := reflect.PointerTo(t)
+	return pointer.Implements(reflect.TypeFor[json.Unmarshaler]()) ||
+		pointer.Implements(reflect.TypeFor[json.UnmarshalerFrom]())
+}
+
+// decodeOtherForm decodes a value for which [isOtherForm] is true.
+func decodeOtherForm(raw jsontext.Value, to any, own bool) error {
+	t := reflect.TypeOf(to).Elem()
+	wrongType := &json.SemanticError{GoType: t}
+	content := raw
+	if text, err := jsontext.AppendUnquote(nil, raw); err == nil {
+		content = TrimJSON(text)
+	}
+	if len(content) == 0 && own {
+		return wrongType
+	}
+	if len(content) == 0 || isEmpty(content) {
+		if t.Kind() == reflect.Slice {
+			return json.Unmarshal([]byte("[]"), to)
+		}
+		return json.Unmarshal([]byte("{}"), to)
+	}
+	switch to := to.(type) {
+	case *map[string]string:
+		return (*wire.Map)(to).UnmarshalJSON(raw)
+	case *[]string:
+		*to = wire.ParseList(string(content))
+		if raw.Kind() != '"' || len(*to) == 0 || wire.MayBeOneValue(string(content)) {
+			return wire.ErrWantArray
+		}
+		return nil
+	}
+
+	isContainer := content.Kind() == '{' || content.Kind() == '['
+	if t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Struct && content.Kind() == '{' {
+		// The vault command sends a list only for several items.
+		content = bytes.Join([][]byte{{'['}, content, {']'}}, nil)
+	} else if raw.Kind() != '"' || !isContainer {
+		return wrongType
+	}
+	// Unknown fields are rejected on every path, because the warning about them doesn't look inside strings.
+	if TooDeep(content) || json.Unmarshal(content, to, strictJSON, weakJSON(own)) != nil {
+		return errJSONInString
+	}
+	return nil
+}
+
+// isEmpty reports whether text is an empty JSON array or object.
+func isEmpty(text []byte) bool {
+	if len(text) < 2 || len(bytes.TrimSpace(text[1:len(text)-1])) != 0 {
+		return false
+	}
+	return jsontext.Value(text).IsValid() && (text[0] == '[' || text[0] == '{')
 }
