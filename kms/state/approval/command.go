@@ -26,28 +26,51 @@ func (c *SetRule) Apply(tx *Txn) error {
 	if err := stored.CheckBasis(c.Basis, old); err != nil {
 		return err
 	}
-	switch {
-	case c.Rule != nil && (!c.Rule.Valid() || !Fits(k)):
-		return stateerr.ErrBadApprovalRule
-	case old == nil && tx.hasCopy(k):
-		return stateerr.ErrKeyHasCopy
-	case old != nil && c.Rule.Weakens(&old.Rule) && !c.Recover:
-		request := tx.ForChange(old, c.Rule, tx.keys.Time)
-		if request == nil || request.ID != c.ID {
-			return stateerr.ErrApprovalRequired
-		}
+
+	request, err := c.authorize(tx, k, old)
+	if err != nil {
+		return err
+	}
+	if request != nil {
 		tx.close(request, wire.ApprovalApplied, nil)
 	}
-	if c.Rule != nil {
-		next := KeyRule{Mount: c.Mount, Key: c.Key, Rule: *c.Rule, Changed: tx.keys.Time}
-		if old != nil { // a restore orders rules by this time, which stands still while a clock is behind
-			next.Changed = max(next.Changed, old.Changed+1)
+
+	if c.Rule == nil {
+		if old != nil {
+			tx.dropRule(old)
 		}
-		tx.PutRule(next)
-	} else if old != nil {
-		tx.dropRule(old)
+		return nil
 	}
+
+	next := KeyRule{Mount: c.Mount, Key: c.Key, Rule: *c.Rule, Changed: tx.keys.Time}
+	if old != nil { // a restore orders rules by this time, which stands still while a clock is behind
+		next.Changed = max(next.Changed, old.Changed+1)
+	}
+	tx.PutRule(next)
 	return nil
+}
+
+// authorize decides whether c may replace old, which is k's rule or nil. Weakening a rule needs an approval, or the
+// unseal key shares (invariant 13). The result is the approved request that the change uses up, if it needs one.
+func (c *SetRule) authorize(tx *Txn, k *keystate.Key, old *KeyRule) (*Request, error) {
+	enforceable := c.Rule != nil && c.Rule.Valid() && Fits(k)
+	if c.Rule != nil && !enforceable {
+		return nil, stateerr.ErrBadApprovalRule
+	}
+	if old == nil && tx.hasCopy(k) {
+		return nil, stateerr.ErrKeyHasCopy
+	}
+
+	weakens := old != nil && c.Rule.Weakens(&old.Rule)
+	if !weakens || c.Recover {
+		return nil, nil
+	}
+
+	request := tx.ForChange(old, c.Rule, tx.keys.Time)
+	if request == nil || request.ID != c.ID {
+		return nil, stateerr.ErrApprovalRequired
+	}
+	return request, nil
 }
 
 // Fits reports whether k can have a rule. A derived key can't, because a request doesn't name a context.
@@ -60,17 +83,16 @@ type Create struct {
 }
 
 func (c *Create) Apply(tx *Txn) error {
-	rule, now := tx.Rule(c.Mount, c.Key), tx.keys.Time
-	if rule == nil || stored.CheckBasis(c.Basis, rule) != nil || tx.Request(c.Ref) != nil {
+	rule := tx.Rule(c.Mount, c.Key)
+	ruleChanged := rule == nil || stored.CheckBasis(c.Basis, rule) != nil
+	idTaken := tx.Request(c.Ref) != nil
+	if ruleChanged || idTaken {
 		return stateerr.ErrStale
 	}
-	all, own := tx.Requests(c.Mount, c.Key), 0
-	for _, r := range all {
-		if r.Open(now) && r.Requester.AuthMount == c.Requester.AuthMount && r.Requester.Name == c.Requester.Name {
-			own++
-		}
-	}
-	if own >= MaxOpenPerCaller {
+
+	now := tx.keys.Time
+	all := tx.Requests(c.Mount, c.Key)
+	if countOpen(all, &c.Requester, now) >= MaxOpenPerCaller {
 		return stateerr.ErrRequestsByCaller
 	}
 	if len(all) >= MaxRequests {
@@ -80,8 +102,20 @@ func (c *Create) Apply(tx *Txn) error {
 		}
 		tx.requests.Delete(all[closed].path())
 	}
+
 	tx.put(Request{Ask: c.Ask, Required: rule.Required, Created: now, Expires: now + stored.Nanos(PendingSeconds)})
 	return nil
+}
+
+// countOpen counts the open requests that were made with the requester's auth method and name.
+func countOpen(requests []*Request, requester *Identity, now int64) (count int) {
+	for _, r := range requests {
+		sameCaller := r.Requester.AuthMount == requester.AuthMount && r.Requester.Name == requester.Name
+		if sameCaller && r.Open(now) {
+			count++
+		}
+	}
+	return count
 }
 
 // Vote approves or denies a request. Result: nil.
@@ -92,16 +126,22 @@ type Vote struct {
 	Comment string   `codec:"c,omitempty"`
 }
 
-// Check returns the refusal that Apply would return at the given time.
+// Check decides whether the vote counts at the given time, and returns the error that Apply would return. Only the
+// rule's approvers vote, and each account approves once (invariant 13).
 func (c *Vote) Check(t *Table, now int64) error {
 	r := t.Request(c.Ref)
 	if r == nil || !r.Open(now) {
 		return stateerr.ErrRequestClosed
 	}
-	if err := c.Voter.checkApprover(&t.Rule(c.Mount, c.Key).Rule); err != nil || c.Deny {
+
+	rule := t.Rule(c.Mount, c.Key)
+	if err := c.Voter.checkApprover(&rule.Rule); err != nil {
 		return err
 	}
-	return r.checkApproval(&c.Voter)
+	if c.Deny {
+		return nil // an approver can deny any open request, even after approving it
+	}
+	return r.checkNewApproval(&c.Voter)
 }
 
 func (c *Vote) Apply(tx *Txn) error {
@@ -115,6 +155,7 @@ func (c *Vote) Apply(tx *Txn) error {
 		tx.close(&r, wire.ApprovalDenied, &decision)
 		return nil
 	}
+
 	r.Approvals = append(slices.Clip(r.Approvals), decision) // older states share the slice
 	if r.Approved(now) {
 		r.Expires = now + stored.Nanos(tx.Rule(c.Mount, c.Key).TTL)
@@ -162,7 +203,9 @@ func (c *Use) Apply(tx *Txn) error {
 	if old == nil {
 		return stateerr.ErrApprovalRequired
 	}
-	if r := *old; c.Counts(old) {
+
+	if c.Counts(old) {
+		r := *old
 		r.Used = append(slices.Clip(r.Used), c.Digest)
 		tx.put(r)
 	}

@@ -9,6 +9,7 @@ import (
 )
 
 // ForbidsCopy reports whether v has the private key of another key that has a rule. It looks up that key in keys.
+// Such a copy could sign without approval (invariant 13).
 func (t *Table) ForbidsCopy(v *keystate.KeyVersion, keys *keystate.Table) bool {
 	return slices.ContainsFunc(t.Rules(), func(r *KeyRule) bool { return isCopy(v, keys, r.Mount, r.Key) })
 }
@@ -25,15 +26,20 @@ func (tx *Txn) hasCopy(k *keystate.Key) (found bool) {
 
 // isCopy reports whether v has a private key of the named transit key, under another name.
 func isCopy(v *keystate.KeyVersion, keys *keystate.Table, mount, name string) bool {
-	if !v.Imported || len(v.Sealed) == 0 || v.Mount == mount && v.Name == name {
+	importedPrivateKey := v.Imported && len(v.Sealed) != 0
+	sameName := v.Mount == mount && v.Name == name
+	if !importedPrivateKey || sameName {
 		return false
 	}
+
 	// A lost version has only its kid, which for a transit key is the thumbprint. v.KID won't do, because whoever
 	// imports an issuer's key can choose it.
 	kid, err := jose.Thumbprint(v.Public)
 	same := func(o *keystate.KeyVersion) bool {
-		return v.SameKey(o) || err == nil && kid == cmp.Or(o.KID, o.LostKID)
+		sameKID := err == nil && kid == cmp.Or(o.KID, o.LostKID)
+		return v.SameKey(o) || sameKID
 	}
+
 	versions := keys.VersionsOf(mount, name)
 	if t := keys.Tombstone(mount, name); t != nil && t.Lost != nil { // even if a new key has taken the name
 		for i := range t.Lost.Versions {

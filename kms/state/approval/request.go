@@ -108,7 +108,10 @@ func (r *Request) Approved(now int64) bool { return r != nil && r.State(now) == 
 
 // Covers reports whether r, which may be nil, lists the digest or has already counted it.
 func (r *Request) Covers(digest string) bool {
-	return r != nil && (slices.Contains(r.Digests, digest) || slices.Contains(r.Used, digest))
+	if r == nil {
+		return false
+	}
+	return slices.Contains(r.Digests, digest) || slices.Contains(r.Used, digest)
 }
 
 // Completed reports whether r has served its purpose. A number of signatures is only an upper limit, so the requester
@@ -126,15 +129,19 @@ func (r *Request) Completed(now int64) bool {
 	return len(r.Used) == r.Signatures || endedByRequester || state == wire.ApprovalExpired
 }
 
-// checkApproval returns a refusal unless the voter can add an approval to the open request r.
-func (r *Request) checkApproval(voter *Identity) error {
-	switch {
+// checkNewApproval returns an error unless the voter can add an approval to the open request r.
+func (r *Request) checkNewApproval(voter *Identity) error {
 	// The requester's auth method doesn't matter, because one person may be able to log in at several.
-	case strings.EqualFold(voter.Name, r.Requester.Name), voter.hasAccount(r.Requester.Account):
+	isRequester := strings.EqualFold(voter.Name, r.Requester.Name) || voter.hasAccount(r.Requester.Account)
+	nameApproved := slices.ContainsFunc(r.Approvals, func(d Decision) bool { return d.Name == voter.Name })
+	accountApproved := slices.ContainsFunc(r.Approvals, func(d Decision) bool { return voter.hasAccount(d.Account) })
+
+	switch {
+	case isRequester:
 		return stateerr.ErrOwnRequest
-	case slices.ContainsFunc(r.Approvals, func(d Decision) bool { return d.Name == voter.Name }):
+	case nameApproved:
 		return stateerr.ErrApprovedTwice
-	case slices.ContainsFunc(r.Approvals, func(d Decision) bool { return voter.hasAccount(d.Account) }):
+	case accountApproved:
 		return stateerr.ErrAccountApproved
 	case len(r.Approvals) >= r.Required:
 		return stateerr.ErrFullyApproved

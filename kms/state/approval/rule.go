@@ -33,7 +33,8 @@ func (r *Rule) MayAskToSign(id *Identity) bool {
 	return r.Requester == nil || *r.Requester == id.Pin()
 }
 
-// IsRequester reports whether the rule treats the caller as the job that made the request.
+// IsRequester reports whether the rule treats the caller as the job that made the request. Nobody else can use its
+// approval (invariant 13).
 func (r *Rule) IsRequester(caller *Identity, request *Request) bool {
 	if r.SameToken && caller.Token != request.Requester.Token {
 		return false
@@ -66,7 +67,9 @@ func (r *Rule) Valid() bool {
 	if r.Requester != nil && r.Requester.Trust == "" {
 		return false
 	}
-	return r.Trust != "" && r.Required >= 1 && r.Required <= len(r.Approvers) && r.TTL > 0 && r.MaxSignatures > 0
+
+	satisfiable := r.Required >= 1 && r.Required <= len(r.Approvers)
+	return r.Trust != "" && satisfiable && r.TTL > 0 && r.MaxSignatures > 0
 }
 
 // SameLogin reports whether both rules recognize their approvers in the same way.
@@ -74,14 +77,24 @@ func (r *Rule) SameLogin(o *Rule) bool {
 	return r.AuthMount == o.AuthMount && r.Role == o.Role && r.Trust == o.Trust
 }
 
-// Weakens reports whether r allows or trusts something that old doesn't. A nil r stands for the removal of the rule.
+// Weakens reports whether r allows or trusts something that old doesn't, so that the change needs approval
+// (invariant 13). A nil r stands for the removal of the rule.
 func (r *Rule) Weakens(old *Rule) bool {
+	if r == nil {
+		return true
+	}
+
 	isNew := func(name string) bool { return !slices.Contains(old.Approvers, name) }
-	return r == nil || !r.SameLogin(old) || r.ChangesRequester(old) || slices.ContainsFunc(r.Approvers, isNew) ||
-		r.Required < old.Required || r.TTL > old.TTL || r.MaxSignatures > old.MaxSignatures
+	trustsOthers := !r.SameLogin(old) || r.ChangesRequester(old) || slices.ContainsFunc(r.Approvers, isNew)
+	needsFewer := r.Required < old.Required
+	allowsMore := r.TTL > old.TTL || r.MaxSignatures > old.MaxSignatures
+	return trustsOthers || needsFewer || allowsMore
 }
 
 // Equal reports whether both rules allow the same, or both are nil.
 func (r *Rule) Equal(o *Rule) bool {
-	return r == o || r != nil && o != nil && !r.Weakens(o) && !o.Weakens(r)
+	if r == nil || o == nil {
+		return r == o
+	}
+	return !r.Weakens(o) && !o.Weakens(r)
 }

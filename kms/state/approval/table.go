@@ -43,15 +43,22 @@ func (t *Table) Requests(mount, key string) []*Request {
 	return all
 }
 
-// ForSignature returns the approved request under which the requester can make the signature, or nil. It prefers the
-// newest request that lists the digest, then one that has counted it, and then the oldest one with a signature left.
+// ForSignature returns the approved request under which the requester can make the signature, or nil if there is none.
+// This is how a key with an approval rule signs only what was approved (invariant 13).
+//
+// It prefers the newest request that lists the digest, then one that has counted it, and then the oldest one with a
+// signature left. In the last case, the caller must commit use before it signs.
 func (t *Table) ForSignature(use *Use, now int64) *Request {
 	rule := t.Rule(use.Mount, use.Key)
 
 	var listed, counted, spare *Request
 	for _, r := range t.Requests(use.Mount, use.Key) {
+		usable := r.Approved(now) && r.Version == use.Version && rule.IsRequester(&use.Requester, r)
+		if !usable {
+			continue
+		}
+
 		switch {
-		case !r.Approved(now) || r.Version != use.Version || !rule.IsRequester(&use.Requester, r):
 		case slices.Contains(r.Digests, use.Digest):
 			listed = r
 		case r.Covers(use.Digest):
@@ -113,10 +120,14 @@ func (tx *Txn) put(r Request) { tx.requests.Insert(r.path(), &r) }
 
 // close gives an open request its final state.
 func (tx *Txn) close(old *Request, state string, by *Decision) {
-	if r := *old; r.Open(tx.keys.Time) {
-		r.Closed, r.ClosedBy = state, by
-		tx.put(r)
+	if !old.Open(tx.keys.Time) {
+		return
 	}
+
+	r := *old
+	r.Closed = state
+	r.ClosedBy = by
+	tx.put(r)
 }
 
 // DropRequests removes all requests. Disaster recovery can't know which ones were used or canceled after the backup.
@@ -136,13 +147,13 @@ func (tx *Txn) DropOrphans() {
 // key, the later one wins. The backup's requests are ignored.
 func (tx *Txn) Merge(backup *Table, keys *keystate.Table, report *clusterstate.Report) {
 	for _, r := range backup.Rules() {
-		k, theirs := tx.keys.Key(r.Mount, r.Key), keys.Key(r.Mount, r.Key)
-		if lost := tx.keys.LostKey(r.Mount, r.Key); lost != nil {
-			k = &lost.Key
+		if !tx.hasKeyOf(r, keys) {
+			continue
 		}
+
 		name := tx.keys.Mounts.Label(r.Mount, r.Key)
-		switch own := tx.Rule(r.Mount, r.Key); {
-		case k == nil || k.Issuer != "" || theirs != nil && theirs.Created != k.Created: // the rule's key is gone
+		own := tx.Rule(r.Mount, r.Key)
+		switch {
 		case own == nil:
 			tx.PutRule(*r)
 			report.ApprovalRules.Restored.Add(name)
@@ -154,4 +165,19 @@ func (tx *Txn) Merge(backup *Table, keys *keystate.Table, report *clusterstate.R
 		}
 	}
 	tx.DropOrphans()
+}
+
+// hasKeyOf reports whether the key that a backup's rule protects still exists here, at least as a lost key.
+func (tx *Txn) hasKeyOf(r *KeyRule, backupKeys *keystate.Table) bool {
+	k := tx.keys.Key(r.Mount, r.Key)
+	if lost := tx.keys.LostKey(r.Mount, r.Key); lost != nil {
+		k = &lost.Key
+	}
+	if k == nil || k.Issuer != "" {
+		return false
+	}
+
+	inBackup := backupKeys.Key(r.Mount, r.Key)
+	nameReused := inBackup != nil && inBackup.Created != k.Created
+	return !nameReused
 }
