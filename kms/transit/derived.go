@@ -1,15 +1,11 @@
 package transit
 
 import (
-	"cmp"
-
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -30,16 +26,6 @@ func checkDerivation(typ keystate.KeyType, derived, convergent bool) error {
 	return nil
 }
 
-// CheckTokenKey is like CheckUsable, for a key that encrypts JWTs. It also returns
-// errs.KeyTypeUnsupported for a derived key, because a JWE has no context.
-func CheckTokenKey(st *state.State, k *keystate.Key) error {
-	if err := cmp.Or(CheckUsable(k), checkRuleAllows(st, k, pass.Decrypt, false)); err != nil || !k.Derived {
-		return err
-	}
-	return errs.Errorf(errs.KeyTypeUnsupported,
-		"the key %s can't encrypt tokens because it is derived; use a key that is not derived", k.Name)
-}
-
 // checkContext requires a context if k is derived. As in Vault, other keys ignore a context, but
 // not invalid base64.
 func checkContext(k *keystate.Key, context Field) error {
@@ -53,14 +39,6 @@ func checkContext(k *keystate.Key, context Field) error {
 			k.Name))
 	}
 	return nil
-}
-
-// checkPrivate returns errs.KeyTypeUnsupported if v has no private key.
-func checkPrivate(v *keystate.KeyVersion, purpose string) error {
-	if !v.PublicOnly() {
-		return nil
-	}
-	return errs.Errorf(errs.KeyTypeUnsupported, "version %d of the key %s is only a public key and cannot be used for %s: import its private key", v.Number, v.Name, purpose)
 }
 
 // auditContext returns the keyed hash of the context that selects an item's key, or nil if the
@@ -91,28 +69,4 @@ func (s *Service) derivePublicKeys(c *node.Call, a *gate.Admission, key KeyInfo,
 		}
 	}
 	return nil
-}
-
-// signWith signs with v or, if k is derived, with the key for the item's context. Only then does it
-// return a public key.
-func signWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item) (sig, public []byte, err error) {
-	if !k.Derived {
-		sig, err = u.Sign(v, o, it.Input.Bytes)
-		return sig, nil, err
-	}
-	if err := checkPrivate(v, "derivation"); err != nil {
-		return nil, nil, err
-	}
-	return u.Derive(it.Context.Bytes, false).Sign(v, o, it.Input.Bytes)
-}
-
-// verifyWith is the counterpart of signWith.
-func verifyWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item, sig []byte) (bool, error) {
-	if !k.Derived {
-		return u.Verify(v, o, it.Input.Bytes, sig)
-	}
-	if err := checkPrivate(v, "derivation"); err != nil {
-		return false, err
-	}
-	return u.Derive(it.Context.Bytes, false).Verify(v, o, it.Input.Bytes, sig)
 }

@@ -74,23 +74,6 @@ func versionToComplete(c *node.Call, k *keystate.Key, req *wire.KeyImportVersion
 	return v, nil
 }
 
-// amendableVersion returns version n of k, unless it is compromised or destroyed.
-func amendableVersion(c *node.Call, k *keystate.Key, n int64, purpose string) (*keystate.KeyVersion, error) {
-	switch {
-	case n <= 0:
-		return nil, errs.Errorf(errs.BadRequest, "'version' must be positive")
-	case n > int64(k.Latest):
-		return nil, errs.Errorf(errs.VersionTooNew, "the key %s has no version %d yet; the latest is %d", k.Name, n, k.Latest)
-	case n < int64(k.MinAvailable):
-		return nil, errs.Errorf(errs.VersionTooOld, "version %d of the key %s was trimmed; the oldest is %d", n, k.Name, k.MinAvailable)
-	}
-	v, err := findVersion(c, k, uint32(n))
-	if err == nil && !v.Amendable() {
-		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
-	}
-	return v, err
-}
-
 // maxPEM is the size limit of a PEM field, in bytes.
 const maxPEM = 128 << 10
 

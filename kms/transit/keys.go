@@ -1,14 +1,19 @@
 package transit
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
@@ -95,4 +100,36 @@ func checkVisible(k *keystate.Key) error {
 		return nil
 	}
 	return errs.Errorf(errs.NotFound, "the key %s is deleted and will be destroyed after %s; until then it can be undeleted", k.Name, clock.Format(k.DestroyAt))
+}
+
+// explainMissing returns notFound, with the remedy if the key was lost in a disaster recovery, or if
+// its name is that of a hash.
+func explainMissing(c *node.Call, mount, name string, notFound error) error {
+	if notFound != nil && (strings.HasPrefix(name, "sha2-") || strings.HasPrefix(name, "sha3-")) && c.View.LostKey(mount, name) == nil {
+		return fmt.Errorf("%w; in the path, the key's name comes before the hash", notFound)
+	}
+	if notFound == nil || c.View.LostKey(mount, name) == nil {
+		return notFound
+	}
+	return fmt.Errorf("%w; it was lost in disaster recovery; to get it back, "+
+		"restore a later backup before you reuse its name", notFound)
+}
+
+// WarnOfLostName warns if the key or issuer that the call has just created took the name of a lost one.
+func WarnOfLostName(c *node.Call, mount, name string) {
+	if t := c.View.Tombstone(mount, name); t != nil && t.Lost != nil {
+		c.Warnf("this replaces the %s that was lost in disaster recovery, "+
+			"which can no longer be restored into this cluster; if you need the lost one, "+
+			"restore a later backup into a separate cluster", name)
+	}
+}
+
+// CheckTokenKey is like CheckUsable, for a key that encrypts JWTs. It also returns
+// errs.KeyTypeUnsupported for a derived key, because a JWE has no context.
+func CheckTokenKey(st *state.State, k *keystate.Key) error {
+	if err := cmp.Or(CheckUsable(k), checkRuleAllows(st, k, pass.Decrypt, false)); err != nil || !k.Derived {
+		return err
+	}
+	return errs.Errorf(errs.KeyTypeUnsupported,
+		"the key %s can't encrypt tokens because it is derived; use a key that is not derived", k.Name)
 }

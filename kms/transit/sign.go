@@ -111,3 +111,16 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 	}
 	return s.run(c, &t)
 }
+
+// signWith signs with v or, if k is derived, with the key for the item's context. Only then does it
+// return a public key.
+func signWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item) (sig, public []byte, err error) {
+	if !k.Derived {
+		sig, err = u.Sign(v, o, it.Input.Bytes)
+		return sig, nil, err
+	}
+	if err := checkPrivate(v, "derivation"); err != nil {
+		return nil, nil, err
+	}
+	return u.Derive(it.Context.Bytes, false).Sign(v, o, it.Input.Bytes)
+}

@@ -89,3 +89,14 @@ func (it *Item) checkSignatureOrHMAC() error {
 	}
 	return nil
 }
+
+// verifyWith is the counterpart of signWith.
+func verifyWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item, sig []byte) (bool, error) {
+	if !k.Derived {
+		return u.Verify(v, o, it.Input.Bytes, sig)
+	}
+	if err := checkPrivate(v, "derivation"); err != nil {
+		return false, err
+	}
+	return u.Derive(it.Context.Bytes, false).Verify(v, o, it.Input.Bytes, sig)
+}

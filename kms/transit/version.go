@@ -90,3 +90,28 @@ func findVersion(c *node.Call, k *keystate.Key, number uint32) (*keystate.KeyVer
 	}
 	return nil, fmt.Errorf("key %s has no version %d", k.Name, number)
 }
+
+// checkPrivate returns errs.KeyTypeUnsupported if v has no private key.
+func checkPrivate(v *keystate.KeyVersion, purpose string) error {
+	if !v.PublicOnly() {
+		return nil
+	}
+	return errs.Errorf(errs.KeyTypeUnsupported, "version %d of the key %s is only a public key and cannot be used for %s: import its private key", v.Number, v.Name, purpose)
+}
+
+// amendableVersion returns version n of k, unless it is compromised or destroyed.
+func amendableVersion(c *node.Call, k *keystate.Key, n int64, purpose string) (*keystate.KeyVersion, error) {
+	switch {
+	case n <= 0:
+		return nil, errs.Errorf(errs.BadRequest, "'version' must be positive")
+	case n > int64(k.Latest):
+		return nil, errs.Errorf(errs.VersionTooNew, "the key %s has no version %d yet; the latest is %d", k.Name, n, k.Latest)
+	case n < int64(k.MinAvailable):
+		return nil, errs.Errorf(errs.VersionTooOld, "version %d of the key %s was trimmed; the oldest is %d", n, k.Name, k.MinAvailable)
+	}
+	v, err := findVersion(c, k, uint32(n))
+	if err == nil && !v.Amendable() {
+		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
+	}
+	return v, err
+}
