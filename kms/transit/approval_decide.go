@@ -41,12 +41,17 @@ func (s *Service) Decide(
 		}
 		return nil
 	}
+
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		r, err := findRequest(c, ref, id)
-		if err = cmp.Or(err, checkRemark("comment", comment)); err != nil {
+		if err != nil {
 			return nil, err
 		}
+		if err := checkRemark("comment", comment); err != nil {
+			return nil, err
+		}
+
 		noteRequest(a, c.View.State, &r.Ask)
 		if comment != "" {
 			a.Note("approval.comment", comment)
@@ -54,6 +59,7 @@ func (s *Service) Decide(
 		if decision == Cancel {
 			return cancelCommand(c, a, r, comment)
 		}
+
 		voter, err := access.ApproverIdentity(c.View, c.Token)
 		if err != nil {
 			return nil, err
@@ -62,6 +68,7 @@ func (s *Service) Decide(
 		if subject := access.LoginSubject(c.View, c.Token); subject != "" {
 			a.Note("approval.subject", fmt.Sprintf("%.255s", gate.Scrub(subject))) // OpenID Connect's limit
 		}
+
 		vote := &approval.Vote{Ref: r.Ref, Voter: voter, Deny: decision == Deny, Comment: comment}
 		return vote, s.AwaitIfBadTransition(ctx, c, vote.Check(&c.View.Approvals, c.Now()))
 	})
@@ -72,12 +79,21 @@ func (s *Service) Decide(
 }
 
 func cancelCommand(c *node.Call, a *gate.Admission, r *approval.Request, comment string) (state.Command, error) {
-	caller, err := access.LoginIdentity(c.View, c.Token)
-	if (err != nil || !caller.Equal(&r.Requester)) && !c.Caller.Allow(c.Path, policy.Update|policy.Sudo) {
+	if !isRequesterOrSudo(c, r, policy.Update) {
 		return nil, errs.Errorf(errs.ApprovalNotAllowed,
 			"only the requester or a caller with sudo can cancel a request; if you are an approver, deny it instead")
 	}
+
+	caller, _ := access.LoginIdentity(c.View, c.Token) // a caller with sudo may have no login
 	cmd := &approval.Cancel{Ref: r.Ref, By: cmp.Or(caller.Name, c.Caller.DisplayName), Comment: comment}
 	a.Note("approval.by", cmd.By)
 	return cmd, nil
+}
+
+// isRequesterOrSudo decides who may cancel a request or read its receipts. For anyone but the requester, the policy
+// check (invariant 2) also requires sudo.
+func isRequesterOrSudo(c *node.Call, r *approval.Request, need policy.Capability) bool {
+	caller := callerOf(c)
+	isRequester := caller != nil && caller.Equal(&r.Requester)
+	return isRequester || c.Caller.Allow(c.Path, need|policy.Sudo)
 }

@@ -58,14 +58,19 @@ func (s *Service) OpenApprovals(c *node.Call) (out *wire.ApprovalList, err error
 	return out, err
 }
 
+// checkMayList makes the policy check (invariant 2) that ListApprovals would make for the rule's key.
 func checkMayList(c *node.Call, rule *approval.KeyRule) error {
-	if m := c.View.Mounts().Live(rule.Mount); m != nil {
-		path := m.Path + "keys/" + rule.Key + "/approvals"
-		if _, unmet := c.Caller.UnmetWrapping(path, policy.Read, c.WrapTTL); !unmet && c.Caller.Allow(path, policy.Read) {
-			return nil
-		}
+	m := c.View.Mounts().Live(rule.Mount)
+	if m == nil {
+		return errs.PermissionDenied
 	}
-	return errs.PermissionDenied
+
+	path := m.Path + "keys/" + rule.Key + "/approvals"
+	_, needsWrapping := c.Caller.UnmetWrapping(path, policy.Read, c.WrapTTL)
+	if needsWrapping || !c.Caller.Allow(path, policy.Read) {
+		return errs.PermissionDenied
+	}
+	return nil
 }
 
 func findRequest(c *node.Call, ref KeyRef, id string) (*approval.Request, error) {
@@ -207,9 +212,7 @@ func FindOwnRequest(c *node.Call, ref KeyRef, id string) (*approval.Request, err
 		return nil, err
 	}
 
-	caller, err := access.LoginIdentity(c.View, c.Token)
-	isRequester := err == nil && caller.Equal(&request.Requester)
-	if !isRequester && !c.Caller.Allow(c.Path, policy.Read|policy.Sudo) {
+	if !isRequesterOrSudo(c, request, policy.Read) {
 		return nil, errs.Errorf(errs.ApprovalNotAllowed,
 			"your login didn't make this request; use the requester's login, or a token with sudo on this path")
 	}

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"regexp"
@@ -29,7 +30,8 @@ const (
 )
 
 // RequestApproval asks a key's approvers to allow signatures, or a change to its rule. It requires the update
-// capability, and a token from a login. Errors: errs.ApprovalNotAllowed, errs.BadRequest, and those of ProducingVersion.
+// capability, and a token from a login. Errors: errs.ApprovalNotAllowed, errs.BadRequest, and those of
+// ProducingVersion.
 func (s *Service) RequestApproval(
 	ctx context.Context, c *node.Call, ref KeyRef, req wire.ApprovalRequest,
 ) (*wire.Approval, error) {
@@ -38,47 +40,77 @@ func (s *Service) RequestApproval(
 	if c.Once != nil {
 		ask.Once = hex.EncodeToString(stored.BasedOn(c.Once).Sum)
 	}
+
 	op := node.Operation{Name: "transit/approvals/request", Need: policy.Update}
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
-		k, rule, err := keyAndRule(c, a, ref)
-		if err != nil {
-			return nil, err
-		}
-		if rule == nil {
-			return nil, errs.Errorf(errs.BadRequest, "the key %s has no approval rule, so it signs without approval", k.Name)
-		}
-		ask.Mount, ask.Key = k.Mount, k.Name
-		if ask.Requester, err = requesterUnder(c, rule); err != nil {
-			return nil, err
-		}
-		if err = checkRequestFields(&req); err != nil {
-			return nil, err
-		}
-		switch ask.ChangesRule = req.Rule != nil || req.RemoveRule.Value; {
-		case req.Rule != nil:
-			if ask.NewRule, err = parseRule(c, a, k, req.Rule); err == nil && !ask.NewRule.Weakens(&rule.Rule) {
-				err = errs.Invalid("rule", "isn't weaker than the current rule, so you can write it without approval")
-			}
-		case !ask.ChangesRule:
-			err = askToSign(c, k, rule, &req, &ask)
-		}
-		if err != nil {
-			return nil, err
-		}
-		noteNewRequest(a, c.View.State, rule, &ask)
-		return &approval.Create{Ask: ask, Basis: stored.BasedOn(rule)}, nil
+		return requestCommand(c, a, ref, &req, ask)
 	})
 	if err != nil {
 		return nil, err
 	}
-	if m, err := FindMount(c, ref); err == nil && c.Replayed && ask.Once != "" {
-		for _, r := range c.View.Approvals.Requests(m.UUID, ref.Name) {
-			if r.Once == ask.Once {
-				ask.ID = r.ID
-			}
-		}
+
+	if c.Replayed && ask.Once != "" {
+		ask.ID = cmp.Or(earlierRequestID(c, ref, ask.Once), ask.ID)
 	}
 	return describeRequestAt(c, ref, ask.ID)
+}
+
+// requestCommand validates req, and returns the command that stores it. ask has only its ID, Reason, and Once so far.
+func requestCommand(
+	c *node.Call, a *gate.Admission, ref KeyRef, req *wire.ApprovalRequest, ask approval.Ask,
+) (state.Command, error) {
+	k, rule, err := keyAndRule(c, a, ref)
+	if err != nil {
+		return nil, err
+	}
+	if rule == nil {
+		return nil, errs.Errorf(errs.BadRequest,
+			"the key %s has no approval rule, so it signs without approval", k.Name)
+	}
+
+	ask.Mount = k.Mount
+	ask.Key = k.Name
+	ask.Requester, err = requesterUnder(c, rule)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkRequestFields(req); err != nil {
+		return nil, err
+	}
+
+	switch {
+	case req.RemoveRule.Value:
+		ask.ChangesRule = true
+	case req.Rule != nil:
+		ask.ChangesRule = true
+		ask.NewRule, err = parseRule(c, a, k, req.Rule)
+	default:
+		err = askToSign(c, k, rule, req, &ask)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if ask.ChangesRule && !ask.NewRule.Weakens(&rule.Rule) {
+		return nil, errs.Invalid("rule", "isn't weaker than the current rule, so you can write it without approval")
+	}
+
+	noteNewRequest(a, c.View.State, rule, &ask)
+	return &approval.Create{Ask: ask, Basis: stored.BasedOn(rule)}, nil
+}
+
+// earlierRequestID returns the ID of the newest request that was made with the same idempotency key, or "".
+func earlierRequestID(c *node.Call, ref KeyRef, once string) (id string) {
+	m, err := FindMount(c, ref)
+	if err != nil {
+		return ""
+	}
+
+	for _, r := range c.View.Approvals.Requests(m.UUID, ref.Name) {
+		if r.Once == once {
+			id = r.ID
+		}
+	}
+	return id
 }
 
 // requesterUnder returns the caller's identity, if a request of the caller can be approved under the rule.
@@ -94,8 +126,9 @@ func requesterUnder(c *node.Call, rule *approval.KeyRule) (approval.Identity, er
 	isRequester := func(name string) bool { return strings.EqualFold(name, id.Name) }
 	switch {
 	case size > maxClaimsBytes || len(id.Claims) > maxClaims:
-		err = errs.Errorf(errs.ApprovalNotAllowed, "your login's metadata exceeds %d entries or %d bytes, where an entry "+
-			"with control characters counts six times; use a role that maps fewer claims", maxClaims, maxClaimsBytes)
+		err = errs.Errorf(errs.ApprovalNotAllowed,
+			"your login's metadata exceeds %d entries or %d bytes, where an entry "+
+				"with control characters counts six times; use a role that maps fewer claims", maxClaims, maxClaimsBytes)
 	case rule.Required == len(rule.Approvers) && slices.ContainsFunc(rule.Approvers, isRequester):
 		err = errs.Errorf(errs.ApprovalNotAllowed,
 			"the rule needs your own approval, and nobody can approve their own request; have someone else ask")
@@ -105,10 +138,12 @@ func requesterUnder(c *node.Call, rule *approval.KeyRule) (approval.Identity, er
 
 func checkRequestFields(req *wire.ApprovalRequest) error {
 	kinds := []bool{len(req.Digests) != 0, req.Signatures.Value != 0, req.Rule != nil, req.RemoveRule.Value}
+	changesRule := req.Rule != nil || req.RemoveRule.Value
+
 	switch {
 	case len(slices.DeleteFunc(kinds, func(given bool) bool { return !given })) != 1:
 		return errs.Errorf(errs.BadRequest, "give exactly one of 'digests', 'signatures', 'rule', and 'remove_rule'")
-	case req.KeyVersion.Value != 0 && (req.Rule != nil || req.RemoveRule.Value):
+	case req.KeyVersion.Value != 0 && changesRule:
 		return errs.Invalid("key_version", "applies only to signatures; leave it out")
 	case req.Reason.Value == "":
 		return errs.Invalid("reason", "is missing; tell the approvers why you are asking")
@@ -143,7 +178,9 @@ func hidesDigest(line, digest string) bool {
 }
 
 // askToSign copies the key version and the digests, or their number, from req to ask.
-func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.ApprovalRequest, ask *approval.Ask) error {
+func askToSign(
+	c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.ApprovalRequest, ask *approval.Ask,
+) error {
 	if err := checkPinnedRequester(c.View.State, rule, &ask.Requester); err != nil {
 		return err
 	}
@@ -157,7 +194,8 @@ func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.
 	case req.Signatures.Value < 0 || req.Signatures.Value > int64(rule.MaxSignatures):
 		return errs.Invalid("signatures", "must be from 1 to %d, the rule's max_signatures", rule.MaxSignatures)
 	}
-	ask.Version, ask.Signatures = v.Number, int(req.Signatures.Value)
+	ask.Version = v.Number
+	ask.Signatures = int(req.Signatures.Value)
 	for i, text := range req.Digests {
 		digest, ok := keyring.ParseNamedDigest(k.Type, summedFile.ReplaceAllString(text, ""))
 		if !ok {

@@ -21,7 +21,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Limits and defaults of an approval rule. The limits on names keep the approvers in an audit record from being cut off.
+// Limits and defaults of an approval rule. The limits on names keep the approvers in an audit record from being cut
+// off.
 const (
 	maxApprovers      = 64
 	maxApproverName   = 128 // bytes
@@ -125,42 +126,49 @@ func (s *Service) changeRule(
 	return ApprovalRuleOf(c.View.State, k), nil
 }
 
-// allowByApprovers requires an approved request for a change that weakens the rule.
+// allowByApprovers requires an approved request for a change that weakens the rule (invariant 13).
 func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
 	if old == nil || !cmd.Rule.Weakens(&old.Rule) {
 		return nil
 	}
 
 	request := c.View.Approvals.ForChange(old, cmd.Rule, c.Now())
-	switch r := cmd.Rule; {
-	case request == nil && r != nil && r.AuthMount == old.AuthMount && r.Role == old.Role && r.Trust != old.Trust:
-		return errs.Errorf(errs.ApprovalRequired, "the settings of auth/%s or its role %s have changed since the "+
-			"approval rule of the key %s was written, and trusting the new ones needs approval; "+
-			"put the old settings back, or request this change with 'signet approval rule request'",
-			authPath(c.View.State, r.AuthMount), r.Role, old.Key)
-	case request == nil && r != nil && r.ChangesRequester(&old.Rule):
-		return errs.Errorf(errs.ApprovalRequired, "this changes which logins the key %s trusts to ask and sign, "+
-			"which needs approval; request this change with 'signet approval rule request', "+
-			"and repeat it once it is approved", old.Key)
-	case request == nil:
-		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
-			"approval; request this change with 'signet approval rule request', and repeat it once it is approved",
-			old.Key)
+	if request == nil {
+		return errChangeNotApproved(c, old, cmd.Rule)
 	}
+
 	cmd.ID = request.ID
 	noteApproved(a, c.View.State, request)
 	return nil
 }
 
-// allowByShares accepts only a root token that the holders of the shares have just generated. The initial root token
-// is older than every rule, and a root token that another token created has a different path.
+// errChangeNotApproved explains why replacing old with r needs approval. r is nil for a removal.
+func errChangeNotApproved(c *node.Call, old *approval.KeyRule, r *approval.Rule) error {
+	sameRole := r != nil && r.AuthMount == old.AuthMount && r.Role == old.Role
+	switch {
+	case sameRole && r.Trust != old.Trust:
+		return errs.Errorf(errs.ApprovalRequired, "the settings of auth/%s or its role %s have changed since the "+
+			"approval rule of the key %s was written, and trusting the new ones needs approval; "+
+			"put the old settings back, or request this change with 'signet approval rule request'",
+			authPath(c.View.State, r.AuthMount), r.Role, old.Key)
+	case r != nil && r.ChangesRequester(&old.Rule):
+		return errs.Errorf(errs.ApprovalRequired, "this changes which logins the key %s trusts to ask and sign, "+
+			"which needs approval; request this change with 'signet approval rule request', "+
+			"and repeat it once it is approved", old.Key)
+	default:
+		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
+			"approval; request this change with 'signet approval rule request', and repeat it once it is approved",
+			old.Key)
+	}
+}
+
+// allowByShares lets the holders of the unseal key shares stand in for the approvers.
 func allowByShares(c *node.Call, _ *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
 	if old == nil {
 		return errs.Errorf(errs.BadRequest, "the key %s has no approval rule to recover; write one instead", cmd.Key)
 	}
 
-	t := c.Token
-	if t.Path != authstate.RootPath || t.Created <= old.Changed || c.Now()-t.Created > int64(recoveryWindow) {
+	if !provesShares(c.Token, old, c.Now()) {
 		return errs.Errorf(errs.ApprovalNotAllowed, "recovering an approval rule needs a root token that was "+
 			"generated from the shares within the last hour, and after the rule was last changed; generate a new one")
 	}
@@ -168,8 +176,18 @@ func allowByShares(c *node.Call, _ *gate.Admission, old *approval.KeyRule, cmd *
 	return nil
 }
 
+// provesShares reports whether t is a root token that was just generated from the unseal key shares. Only such a token
+// can weaken a rule without approval (invariant 13).
+func provesShares(t *authstate.Token, rule *approval.KeyRule, now int64) bool {
+	fromShares := t.Path == authstate.RootPath // a root token that another token created has a different path
+	newerThanRule := t.Created > rule.Changed  // the initial root token is older than every rule
+	recent := now-t.Created <= int64(recoveryWindow)
+	return fromShares && newerThanRule && recent
+}
+
 func warnOfNewRule(c *node.Call, k *keystate.Key) {
-	if slices.ContainsFunc(c.View.VersionsOf(k.Mount, k.Name), func(v *keystate.KeyVersion) bool { return v.Imported }) {
+	isImported := func(v *keystate.KeyVersion) bool { return v.Imported }
+	if slices.ContainsFunc(c.View.VersionsOf(k.Mount, k.Name), isImported) {
 		c.Warn("this key was imported, and anyone who has a copy outside Signet can sign without approval")
 	}
 	if k.Type.RSA() {
@@ -191,9 +209,12 @@ func warnOfSharedSubject(c *node.Call, rule *approval.KeyRule) {
 }
 
 // parseRule validates a rule for k, and adds it to the audit record.
-func parseRule(c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.ApprovalRuleRequest) (*approval.Rule, error) {
+func parseRule(
+	c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.ApprovalRuleRequest,
+) (*approval.Rule, error) {
 	if !approval.Fits(k) {
-		return nil, errs.Errorf(errs.KeyTypeUnsupported, "only a signing key that isn't derived can have an approval rule")
+		return nil, errs.Errorf(errs.KeyTypeUnsupported,
+			"only a signing key that isn't derived can have an approval rule")
 	}
 	if err := checkApprovers(req.Approvers); err != nil {
 		return nil, err
@@ -246,13 +267,16 @@ func checkApprovers(names []string) error {
 		return errs.Invalid("approvers", "must list 1 to %d people", maxApprovers)
 	}
 	for i, name := range names {
+		wellFormed := name != "" && len(name) <= maxApproverName && name == strings.TrimSpace(name) && printable(name)
+		exact := !strings.ContainsAny(name, ",*") && access.ExactName(gate.Scrub(name))
+		addressWithText := strings.Contains(name, "@") && strings.ContainsAny(name, " \u00a0<")
+
 		switch {
-		case name == "" || len(name) > maxApproverName || name != strings.TrimSpace(name) || !printable(name) ||
-			strings.ContainsAny(name, ",*") || !access.ExactName(gate.Scrub(name)):
+		case !wellFormed || !exact:
 			return errs.Invalid("approvers", "must be exact user claims of up to %d printable bytes, without commas, "+
 				"wildcards, surrounding spaces, or secrets; check entry %d", maxApproverName, i+1)
 		// A list that was pasted from a mail program would lock everyone out.
-		case strings.Contains(name, ";") || strings.Contains(name, "@") && strings.ContainsAny(name, " \u00a0<"):
+		case strings.Contains(name, ";") || addressWithText:
 			return errs.Invalid("approvers", "must be separated by commas, and an email address must stand alone, "+
 				"as in ana@example.com,bob@example.com; check entry %d", i+1)
 		case slices.ContainsFunc(names[:i], func(earlier string) bool { return strings.EqualFold(earlier, name) }):

@@ -42,7 +42,9 @@ func ChainPEM(chain [][]byte) string {
 // errs.VersionTooNew, errs.VersionTooOld, errs.VersionState.
 func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, req wire.CertificateRequest) (*wire.CertificateData, error) {
 	chain, badPEM := pemBlocks("certificate_chain", req.CertificateChain.Value, keystate.MaxCertificates, "CERTIFICATE")
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/set-certificate", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: "transit/keys/set-certificate", Need: policy.Update}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		k, err := certifiableKey(c, a, ref)
 		if err := cmp.Or(err, badPEM); err != nil {
 			return nil, err
@@ -51,7 +53,8 @@ func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, 
 		if err != nil {
 			return nil, err
 		}
-		a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
+		a.Record.KeyVersion = v.Number
+		a.Record.KID = v.KID
 		certs, err := checkChain(chain, v.Public, false)
 		if err != nil {
 			return nil, err
@@ -103,10 +106,7 @@ func ChainFor(c *node.Call, a *gate.Admission, v *keystate.KeyVersion, text stri
 // certifiableKey returns the key that ref names, if it can have a certificate.
 func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*keystate.Key, error) {
 	a.Record.Key = ref.Name
-	k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "key with provided name '%s' not found", gate.Scrub(ref.Name)))
-	if err == nil {
-		err = CheckUsable(k)
-	}
+	k, err := findUsableKey(c, ref, errs.Errorf(errs.KeyNotFound, "key with provided name '%s' not found", gate.Scrub(ref.Name)))
 	switch {
 	case err != nil:
 		return nil, err
@@ -124,7 +124,8 @@ func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*keystate.Key,
 func checkChain(chain [][]byte, public []byte, mayBeCA bool) (certs []*x509.Certificate, err error) {
 	size := 0
 	for i, der := range chain {
-		if size += len(der); size > maxChain || i >= keystate.MaxCertificates {
+		size += len(der)
+		if size > maxChain || i >= keystate.MaxCertificates {
 			return nil, errs.Errorf(errs.BadRequest, "a certificate chain can have at most %d certificates and %d KiB",
 				keystate.MaxCertificates, maxChain>>10)
 		}

@@ -54,7 +54,8 @@ func (it *Item) checkNoNonce() error {
 // checkPlaintext validates an item that is to be encrypted with k.
 func (it *Item) checkPlaintext(k *keystate.Key) error {
 	plain, err := it.checkedInput("plaintext", "encrypt")
-	if err = cmp.Or(it.checkCipherOptions(k), it.checkNoNonce(), err); err != nil || !k.Type.RSA() {
+	err = cmp.Or(it.checkCipherOptions(k), it.checkNoNonce(), err)
+	if err != nil || !k.Type.RSA() {
 		return err
 	}
 

@@ -33,57 +33,80 @@ type requestInfo struct {
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.KeyTypeUnsupported, errs.BadRequest,
 // errs.VersionTooNew, errs.VersionTooOld, errs.VersionState, errs.ApprovalRequired.
-func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.CSRRequest) (out *wire.CSRData, err error) {
+func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.CSRRequest) (*wire.CSRData, error) {
 	op := node.Operation{Name: "transit/keys/csr", Need: policy.Update}
 	m, err := FindMount(c, ref)
 	if err != nil {
 		return nil, s.node.Refuse(c, op, err)
 	}
-	op.Action, op.Key = pass.Sign, m.UUID+"/"+ref.Name
-	err = s.node.Read(c, op, func(a *gate.Admission) error {
-		k, err := certifiableKey(c, a, ref)
-		if err != nil {
-			return err
-		}
-		v, err := ProducingVersion(c, k, req.Version.Value, "signing")
-		if err != nil {
-			return err
-		}
-		a.Record.Alg, a.Record.KeyVersion, a.Record.KID = string(k.Type), v.Number, v.KID
-		info, err := csrInfo(c, req.CSR.Value, v)
-		if err != nil {
-			return err
-		}
-		algorithm, options, err := csrAlgorithm(v)
-		if err != nil {
-			return err
-		}
-		a.Record.Input = s.node.Hash(hashCSR, op.Key, info)
-		if err := s.checkApproval(c, a, k, v, options, info); err != nil {
-			return err
-		}
-		use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
-		if err != nil {
-			return err
-		}
-		defer use.Close()
-		sig, err := use.Sign(v, options, info)
-		if err != nil {
-			return err
-		}
-		a.Record.Output = s.node.Hash(gate.HashSignature, op.Key, sig)
-		der, err := asn1.Marshal(struct {
-			Info      asn1.RawValue
-			Algorithm pkix.AlgorithmIdentifier
-			Signature asn1.BitString
-		}{asn1.RawValue{FullBytes: info}, algorithm, asn1.BitString{Bytes: sig, BitLength: 8 * len(sig)}})
-		out = &wire.CSRData{Name: k.Name, Type: KeyInfo{Key: k}.VaultType(), CSR: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}))}
+	op.Action = pass.Sign
+	op.Key = m.UUID + "/" + ref.Name
+
+	var out *wire.CSRData
+	err = s.node.Read(c, op, func(a *gate.Admission) (err error) {
+		out, err = s.signCSR(c, a, ref, &req)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	return out, nil
+}
+
+func (s *Service) signCSR(c *node.Call, a *gate.Admission, ref KeyRef, req *wire.CSRRequest) (*wire.CSRData, error) {
+	k, err := certifiableKey(c, a, ref)
+	if err != nil {
+		return nil, err
+	}
+	v, err := ProducingVersion(c, k, req.Version.Value, "signing")
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Alg = string(k.Type)
+	a.Record.KeyVersion = v.Number
+	a.Record.KID = v.KID
+
+	info, err := csrInfo(c, req.CSR.Value, v)
+	if err != nil {
+		return nil, err
+	}
+	algorithm, options, err := csrAlgorithm(v)
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Input = s.node.Hash(hashCSR, k.ID(), info)
+
+	if err := s.checkApproval(c, a, k, v, options, info); err != nil {
+		return nil, err
+	}
+
+	use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
+	if err != nil {
+		return nil, err
+	}
+	defer use.Close()
+	signature, err := use.Sign(v, options, info)
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Output = s.node.Hash(gate.HashSignature, k.ID(), signature)
+
+	text, err := encodeCSR(info, algorithm, signature)
+	return &wire.CSRData{Name: k.Name, Type: KeyInfo{Key: k}.VaultType(), CSR: text}, err
+}
+
+// encodeCSR returns a CertificationRequest (RFC 2986, section 4.2) as PEM.
+func encodeCSR(info []byte, algorithm pkix.AlgorithmIdentifier, signature []byte) (string, error) {
+	der, err := asn1.Marshal(struct {
+		Info      asn1.RawValue
+		Algorithm pkix.AlgorithmIdentifier
+		Signature asn1.BitString
+	}{
+		Info:      asn1.RawValue{FullBytes: info},
+		Algorithm: algorithm,
+		Signature: asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)},
+	})
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
 }
 
 // hashCSR is the kind of audit hash for the signed part of a request. It is not gate.HashSigned,
@@ -109,7 +132,8 @@ func csrInfo(c *node.Call, template string, v *keystate.KeyVersion) ([]byte, err
 			return nil, err
 		}
 	}
-	info.Version, info.PublicKey = 0, asn1.RawValue{FullBytes: v.Public}
+	info.Version = 0
+	info.PublicKey = asn1.RawValue{FullBytes: v.Public}
 	return asn1.Marshal(info)
 }
 
@@ -169,7 +193,8 @@ func fitExtensions(c *node.Call, t keystate.KeyType, attributes []asn1.RawValue)
 			continue
 		}
 		had := len(r.Values[0])
-		switch r.Values[0] = slices.DeleteFunc(r.Values[0], unfit); len(r.Values[0]) {
+		r.Values[0] = slices.DeleteFunc(r.Values[0], unfit)
+		switch len(r.Values[0]) {
 		case had:
 		case 0:
 			continue

@@ -1,7 +1,6 @@
 package transit
 
 import (
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -39,16 +38,6 @@ func checkContext(k *keystate.Key, context Field) error {
 			k.Name))
 	}
 	return nil
-}
-
-// auditContext returns the keyed hash of the context that selects an item's key, or nil if the
-// context has no effect. The hash is recorded as a claim, which every item of a batch can have and
-// which searches index.
-func (s *Service) auditContext(t *keyOperation, k *keystate.Key, it *Item) []audit.Claim {
-	if !k.Derived || len(it.Context.Bytes) == 0 || t.op.Action == pass.HMAC || t.op.Action == pass.VerifyHMAC {
-		return nil
-	}
-	return []audit.Claim{{Name: "context", Value: s.node.Hash(gate.HashContext(t.op.Name), t.op.Key, it.Context.Bytes)}}
 }
 
 // derivePublicKeys fills in the public keys of a derived Ed25519 key for a context. The versions

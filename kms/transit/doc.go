@@ -9,6 +9,6 @@
 // for only a limited number of encryptions. Nodes reserve encryptions through raft before
 // performing them, so the cluster never exceeds that limit. Convergent keys are the exception.
 //
-// Start reading at [Service.Sign], then batch.go, which runs all cryptographic operations. Key
+// Start reading at [Service.Sign], then operation.go, which runs all cryptographic operations. Key
 // management is in the keys*.go files. DESIGN.md explains the trade-offs.
 package transit

@@ -7,7 +7,6 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -20,71 +19,94 @@ import (
 // Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, errs.Unsupported,
 // errs.VersionTooNew, errs.VersionTooOld, errs.VersionState, errs.EncryptionsSpent.
 func (s *Service) Encrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
-	return s.encrypt(c, policy.Update, ref, items, batch)
+	return s.run(c, ref, encrypter{need: policy.Update}, items, batch)
 }
 
-func (s *Service) encrypt(c *node.Call, need policy.Capability, ref KeyRef, items []Item, batch bool) ([]Result, error) {
-	return s.run(c, &keyOperation{
-		op: node.Operation{Name: "transit/encrypt", Need: need, Action: pass.Encrypt}, ref: ref, items: items, batch: batch,
-		notFound:  "encryption key not found",
-		hashKinds: [2]string{gate.HashEncrypted, gate.HashCiphertext},
-		check:     requireEncryption("encryption"),
-		process: func(u *keyring.Use, k *keystate.Key, it *Item) (Result, [2][]byte, error) {
-			return s.encryptItem(c, u, k, it)
-		},
-	})
+// encrypter is the keyOperation of Encrypt.
+type encrypter struct {
+	need policy.Capability // create if the request has just created the key, and otherwise update
 }
 
-func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-	if err := it.checkPlaintext(k); err != nil {
-		return r, audited, err
+func (e encrypter) describe() operationInfo {
+	return operationInfo{
+		name:       "transit/encrypt",
+		need:       e.need,
+		action:     pass.Encrypt,
+		notFound:   "encryption key not found",
+		inputKind:  gate.HashEncrypted,
+		outputKind: gate.HashCiphertext,
 	}
-	warnOfCipherOptions(c, k, it)
-	audited[0] = it.Input.Bytes
-	v, err := s.encryptingVersion(c, k, it)
+}
+
+func (encrypter) prepare(r *keyRequest) error { return checkEncrypts(r.key, "encryption") }
+
+func (encrypter) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
+	var audited auditedValues
+	if err := it.checkPlaintext(r.key); err != nil {
+		return Result{}, audited, err
+	}
+	warnOfCipherOptions(r.call, r.key, it)
+	audited.input = it.Input.Bytes
+
+	v, err := r.service.encryptingVersion(r.call, r.key, it)
 	if err != nil {
-		return r, audited, err
+		return Result{}, audited, err
 	}
-	ct, err := cipherFor(u, k, it).Encrypt(v, it.Input.Bytes, it.AAD.Bytes)
+
+	ciphertext, err := cipherFor(r.use, r.key, it).Encrypt(v, it.Input.Bytes, it.AAD.Bytes)
 	if err != nil {
-		return r, audited, err
+		return Result{}, audited, err
 	}
-	audited[1] = ct
-	return Result{Text: formatResult(v.Number, ct, false), Version: v.Number}, audited, nil
+	audited.output = ciphertext
+
+	return Result{Text: formatResult(v.Number, ciphertext, false), Version: v.Number}, audited, nil
 }
 
 // Decrypt decrypts each item's ciphertext. It requires the update capability.
 //
 // Errors: errs.BadCiphertext, and the key and version errors listed for Encrypt.
 func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
-	return s.run(c, &keyOperation{
-		op: node.Operation{Name: "transit/decrypt", Need: policy.Update, Action: pass.Decrypt}, ref: ref, items: items, batch: batch,
-		notFound:  "encryption key not found",
-		hashKinds: [2]string{gate.HashCiphertext, gate.HashDecrypted},
-		check:     requireEncryption("decryption"),
-		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			v, ct, err := parseCiphertext(c, k, it, "missing ciphertext to decrypt")
-			audited[0] = ct
-			if err != nil {
-				return r, audited, err
-			}
-			plain, err := cipherFor(u, k, it).Decrypt(v, ct, it.AAD.Bytes)
-			if err != nil {
-				return r, audited, explainCiphertext(k, err)
-			}
-			audited[1] = plain
-			return Result{Plain: plain, Version: v.Number}, audited, nil
-		},
-	})
+	return s.run(c, ref, decrypter{}, items, batch)
 }
 
-func requireEncryption(purpose string) func(k *keystate.Key) error {
-	return func(k *keystate.Key) error {
-		if !k.Type.Encrypts() {
-			return wrongType(k.Type, purpose, keystate.KeyType.Encrypts)
-		}
-		return nil
+// decrypter is the keyOperation of Decrypt.
+type decrypter struct{}
+
+func (decrypter) describe() operationInfo {
+	return operationInfo{
+		name:       "transit/decrypt",
+		need:       policy.Update,
+		action:     pass.Decrypt,
+		notFound:   "encryption key not found",
+		inputKind:  gate.HashCiphertext,
+		outputKind: gate.HashDecrypted,
 	}
+}
+
+func (decrypter) prepare(r *keyRequest) error { return checkEncrypts(r.key, "decryption") }
+
+func (decrypter) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
+	var audited auditedValues
+	v, ciphertext, err := parseCiphertext(r.call, r.key, it, "missing ciphertext to decrypt")
+	audited.input = ciphertext
+	if err != nil {
+		return Result{}, audited, err
+	}
+
+	plaintext, err := cipherFor(r.use, r.key, it).Decrypt(v, ciphertext, it.AAD.Bytes)
+	if err != nil {
+		return Result{}, audited, explainCiphertext(r.key, err)
+	}
+	audited.output = plaintext
+
+	return Result{Plain: plaintext, Version: v.Number}, audited, nil
+}
+
+func checkEncrypts(k *keystate.Key, purpose string) error {
+	if !k.Type.Encrypts() {
+		return wrongType(k.Type, purpose, keystate.KeyType.Encrypts)
+	}
+	return nil
 }
 
 // parseCiphertext decodes an item's ciphertext and finds its key version. The decoded bytes are
@@ -121,72 +143,99 @@ type DataKeyRequest struct {
 // includes the plaintext key only if the request asks for it. The caller needs the update
 // capability. Errors are the same as for Encrypt.
 func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result, error) {
-	bits := req.Bits
-	if bits == 0 {
-		bits = 256
-	}
-	var plain []byte
-	results, err := s.run(c, &keyOperation{
-		op: node.Operation{Name: "transit/datakey", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
-		notFound:  "encryption key not found",
-		hashKinds: [2]string{"", gate.HashCiphertext},
-		check: func(k *keystate.Key) error {
-			switch bits {
-			case 128, 256, 512:
-				return requireEncryption("encryption")(k)
-			}
-			return errs.InField("bits",
-				errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", req.Bits))
-		},
-		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			plain = make([]byte, bits/8)
-			_, _ = rand.Read(plain) // never fails: crypto/rand crashes the process instead
-			it.Input = Field{Bytes: plain, Set: true}
-			return s.encryptItem(c, u, k, it)
-		},
-	})
-	if err != nil || !req.Plaintext {
-		clear(plain) // wipe the data key, since the caller will not get it
-	}
+	generator := &dataKeyGenerator{bits: cmp.Or(req.Bits, 256)}
+	results, err := s.run(c, ref, generator, []Item{req.Item}, false)
 	if err != nil {
+		clear(generator.plaintext)
 		return Result{}, err
 	}
+
 	if req.Plaintext {
-		results[0].Plain = plain
+		results[0].Plain = generator.plaintext
+	} else {
+		clear(generator.plaintext)
 	}
 	return results[0], nil
+}
+
+// dataKeyGenerator is the keyOperation of DataKey.
+type dataKeyGenerator struct {
+	bits      int64
+	plaintext []byte // set by process
+}
+
+func (*dataKeyGenerator) describe() operationInfo {
+	return operationInfo{
+		name:       "transit/datakey",
+		need:       policy.Update,
+		action:     pass.Encrypt,
+		notFound:   "encryption key not found",
+		outputKind: gate.HashCiphertext,
+	}
+}
+
+func (g *dataKeyGenerator) prepare(r *keyRequest) error {
+	switch g.bits {
+	case 128, 256, 512:
+		return checkEncrypts(r.key, "encryption")
+	}
+	return errs.InField("bits", errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", g.bits))
+}
+
+func (g *dataKeyGenerator) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
+	g.plaintext = make([]byte, g.bits/8)
+	_, _ = rand.Read(g.plaintext) // never fails: crypto/rand crashes the process instead
+
+	it.Input = Field{Bytes: g.plaintext, Set: true}
+	return encrypter{}.process(r, it)
 }
 
 // Rewrap re-encrypts each item's ciphertext with the requested or default key version. It requires
 // the update capability, and returns the same errors as Encrypt and Decrypt. The plaintext never
 // leaves the keyring, so the caller does not see it.
 func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
-	return s.run(c, &keyOperation{
-		op: node.Operation{Name: "transit/rewrap", Need: policy.Update, Action: pass.Rewrap}, ref: ref, items: items, batch: batch,
-		notFound:  "encryption key not found",
-		hashKinds: [2]string{gate.HashCiphertext, gate.HashCiphertext},
-		check:     requireEncryption("rewrapping"),
-		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			if err := it.checkRewrapOptions(k); err != nil {
-				return r, audited, err
-			}
-			from, old, err := parseCiphertext(c, k, it, "missing ciphertext to rewrap")
-			audited[0] = old
-			if err != nil {
-				return r, audited, err
-			}
-			to, err := s.encryptingVersion(c, k, it)
-			if err != nil {
-				return r, audited, err
-			}
-			fresh, err := cipherFor(u, k, it).Rewrap(from, to, old, it.AAD.Bytes)
-			if err != nil {
-				return r, audited, explainCiphertext(k, err)
-			}
-			audited[1] = fresh
-			return Result{Text: formatResult(to.Number, fresh, false), Version: to.Number, from: from}, audited, nil
-		},
-	})
+	return s.run(c, ref, rewrapper{}, items, batch)
+}
+
+// rewrapper is the keyOperation of Rewrap.
+type rewrapper struct{}
+
+func (rewrapper) describe() operationInfo {
+	return operationInfo{
+		name:       "transit/rewrap",
+		need:       policy.Update,
+		action:     pass.Rewrap,
+		notFound:   "encryption key not found",
+		inputKind:  gate.HashCiphertext,
+		outputKind: gate.HashCiphertext,
+	}
+}
+
+func (rewrapper) prepare(r *keyRequest) error { return checkEncrypts(r.key, "rewrapping") }
+
+func (rewrapper) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
+	var audited auditedValues
+	if err := it.checkRewrapOptions(r.key); err != nil {
+		return Result{}, audited, err
+	}
+	from, old, err := parseCiphertext(r.call, r.key, it, "missing ciphertext to rewrap")
+	audited.input = old
+	if err != nil {
+		return Result{}, audited, err
+	}
+
+	to, err := r.service.encryptingVersion(r.call, r.key, it)
+	if err != nil {
+		return Result{}, audited, err
+	}
+
+	fresh, err := cipherFor(r.use, r.key, it).Rewrap(from, to, old, it.AAD.Bytes)
+	if err != nil {
+		return Result{}, audited, explainCiphertext(r.key, err)
+	}
+	audited.output = fresh
+
+	return Result{Text: formatResult(to.Number, fresh, false), Version: to.Number, from: from}, audited, nil
 }
 
 // checkRewrapOptions validates the nonce, and the padding schemes under the names that they have in a rewrap.

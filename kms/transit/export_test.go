@@ -9,3 +9,5 @@ import (
 const FirstBlock = firstBlock
 
 func (s *Service) Budgets() *sync.Map { return &s.budgets }
+
+var ProvesShares = provesShares

@@ -41,7 +41,8 @@ func warnOfCipherOptions(c *node.Call, k *keystate.Key, it *Item) {
 
 // warnOfSignOptions covers the options of a signature by a key of type t.
 func warnOfSignOptions(c *node.Call, t keystate.KeyType, o keyring.Options) {
-	hashesItself := t.MLDSA() || t == keystate.Ed25519 && !o.Prehashed
+	pureEd25519 := t == keystate.Ed25519 && !o.Prehashed
+	hashesItself := t.MLDSA() || pureEd25519
 	warnIgnored(c, hashesItself && o.Hash != keyring.SHA256 && o.Hash != keyring.HashNone, "hash_algorithm", "this type of key signs the input itself")
 	// Vault demands pkcs1v15 beside the hash none, even for ECDSA.
 	warnIgnored(c, o.PKCS1v15 && !t.RSA() && o.Hash != keyring.HashNone, "signature_algorithm",

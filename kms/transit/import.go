@@ -99,7 +99,8 @@ func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admiss
 // importedVersion adds imported key material to the audit record, and returns it as an uncommitted
 // key version. Error: errs.BadRequest if another version has the same key.
 func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, g *keyring.Generated) (*keystate.KeyVersion, error) {
-	a.Record.KeyVersion, a.Record.KID = at.Number, g.KID
+	a.Record.KeyVersion = at.Number
+	a.Record.KID = g.KID
 	if len(g.Public) != 0 {
 		sum := sha256.Sum256(g.Public)
 		a.Note("public_sha256", hex.EncodeToString(sum[:]))
@@ -151,7 +152,9 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		return KeyInfo{}, err
 	}
 	defer unlock()
-	result, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		typ, err := checkImport(c, &req, ref.Name)
 		if err != nil {
@@ -216,12 +219,11 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 		return KeyInfo{}, err
 	}
 	defer unlock()
-	result, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name)))
-		if err == nil {
-			err = CheckUsable(k)
-		}
+		k, err := findUsableKey(c, ref, errs.Errorf(errs.KeyNotFound, "no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name)))
 		switch {
 		case err != nil:
 			return nil, err

@@ -31,7 +31,8 @@ func FindMount(c *node.Call, ref KeyRef) (*mounts.Mount, error) {
 		c.UsesMount(m)
 		return m, nil
 	}
-	return nil, errs.Errorf(errs.NoMount, "no handler for route: no engine is mounted at %s/", gate.ScrubPath(ref.Mount))
+	return nil, errs.Errorf(errs.NoMount,
+		"no handler for route: no engine is mounted at %s/", gate.ScrubPath(ref.Mount))
 }
 
 // FindKey returns the key that ref names. If the key does not exist, it returns notFound.
@@ -46,9 +47,23 @@ func FindKey(c *node.Call, ref KeyRef, notFound error) (*keystate.Key, error) {
 	return nil, explainMissing(c, m.UUID, ref.Name, notFound)
 }
 
+// findUsableKey is FindKey followed by CheckUsable.
+func findUsableKey(c *node.Call, ref KeyRef, notFound error) (*keystate.Key, error) {
+	k, err := FindKey(c, ref, notFound)
+	if err != nil {
+		return nil, err
+	}
+	if err := CheckUsable(k); err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
 // LockKey locks a key for writing and updates c.View to the latest state. It returns the mount's
 // UUID.
-func (s *Service) LockKey(ctx context.Context, c *node.Call, ref KeyRef, operation string) (mount string, unlock func(), err error) {
+func (s *Service) LockKey(
+	ctx context.Context, c *node.Call, ref KeyRef, operation string,
+) (mount string, unlock func(), err error) {
 	m, err := FindMount(c, ref)
 	if err != nil {
 		return "", nil, s.node.Refuse(c, node.Operation{Name: operation, Need: policy.Update}, err)
@@ -58,20 +73,26 @@ func (s *Service) LockKey(ctx context.Context, c *node.Call, ref KeyRef, operati
 }
 
 // lockOn locks a key name on m for a write. It fails if m was moved or disabled while the call waited.
-func (s *Service) lockOn(ctx context.Context, c *node.Call, m *mounts.Mount, name, operation string, needs ...policy.Capability) (unlock func(), err error) {
+func (s *Service) lockOn(
+	ctx context.Context, c *node.Call, m *mounts.Mount, name, operation string, needs ...policy.Capability,
+) (unlock func(), err error) {
 	unlock, err = s.node.LockToWrite(ctx, c, operation, m.UUID+"/"+name, needs...)
-	if now := c.View.Mount(m.Path); err == nil && (now == nil || now.UUID != m.UUID) {
+	if err != nil {
+		return nil, err
+	}
+
+	if now := c.View.Mount(m.Path); now == nil || now.UUID != m.UUID {
 		unlock()
 		return nil, errs.Stale(errs.ChangedMeanwhile("mount", m.Name()))
 	}
-	return unlock, err
+	return unlock, nil
 }
 
 // MountPath returns the path of k's mount, without the trailing slash.
 func MountPath(v *replica.View, k *keystate.Key) string { return v.Mounts().Find(k.Mount).Name() }
 
-// CheckUsable returns errs.KeyBound if k belongs to an issuer, and errs.KeyDeleted if it is
-// deleted.
+// CheckUsable decides whether transit may use or change k. It returns errs.KeyBound for an issuer's key, with which a
+// caller could make JWTs that no profile allows (invariant 12), and errs.KeyDeleted for a deleted key.
 func CheckUsable(k *keystate.Key) error {
 	if err := checkUnbound(k); err != nil {
 		return err
@@ -79,7 +100,8 @@ func CheckUsable(k *keystate.Key) error {
 	if k.Deleted == 0 {
 		return nil
 	}
-	return errs.Errorf(errs.KeyDeleted, "the key %s is deleted and will be destroyed after %s; undelete it to use it", k.Name, clock.Format(k.DestroyAt))
+	return errs.Errorf(errs.KeyDeleted, "the key %s is deleted and will be destroyed after %s; undelete it to use "+
+		"it", k.Name, clock.Format(k.DestroyAt))
 }
 
 // checkUnbound returns errs.KeyBound if k belongs to an issuer. Even the root token is refused,
@@ -99,20 +121,23 @@ func checkVisible(k *keystate.Key) error {
 	if k.Deleted == 0 {
 		return nil
 	}
-	return errs.Errorf(errs.NotFound, "the key %s is deleted and will be destroyed after %s; until then it can be undeleted", k.Name, clock.Format(k.DestroyAt))
+	return errs.Errorf(errs.NotFound, "the key %s is deleted and will be destroyed after %s; until then it can be "+
+		"undeleted", k.Name, clock.Format(k.DestroyAt))
 }
 
 // explainMissing returns notFound, with the remedy if the key was lost in a disaster recovery, or if
 // its name is that of a hash.
 func explainMissing(c *node.Call, mount, name string, notFound error) error {
-	if notFound != nil && (strings.HasPrefix(name, "sha2-") || strings.HasPrefix(name, "sha3-")) && c.View.LostKey(mount, name) == nil {
+	switch {
+	case notFound == nil:
+		return nil
+	case c.View.LostKey(mount, name) != nil:
+		return fmt.Errorf("%w; it was lost in disaster recovery; to get it back, "+
+			"restore a later backup before you reuse its name", notFound)
+	case strings.HasPrefix(name, "sha2-"), strings.HasPrefix(name, "sha3-"):
 		return fmt.Errorf("%w; in the path, the key's name comes before the hash", notFound)
 	}
-	if notFound == nil || c.View.LostKey(mount, name) == nil {
-		return notFound
-	}
-	return fmt.Errorf("%w; it was lost in disaster recovery; to get it back, "+
-		"restore a later backup before you reuse its name", notFound)
+	return notFound
 }
 
 // WarnOfLostName warns if the key or issuer that the call has just created took the name of a lost one.

@@ -22,12 +22,10 @@ const MaxLeadTime = 90 * 24 * time.Hour
 //
 // Errors: errs.KeyNotFound, errs.BadRequest, errs.ExportRefused.
 func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyConfigRequest) (KeyInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/config", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	op := node.Operation{Name: "transit/keys/config", Need: policy.Update}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
-		if err == nil {
-			err = CheckUsable(k)
-		}
+		k, err := findUsableKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
 		if err != nil {
 			return nil, err
 		}
@@ -80,10 +78,12 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 					m.name, k.SignerNumber(), m.from.Value))
 		}
 		n := uint32(m.from.Value)
-		*m.to, changed[m.name] = &n, fmt.Sprint(n)
+		*m.to = &n
+		changed[m.name] = fmt.Sprint(n)
 	}
 	if r.DeletionAllowed.Set {
-		cmd.DeletionAllowed, changed["deletion_allowed"] = &r.DeletionAllowed.Value, fmt.Sprint(r.DeletionAllowed.Value)
+		cmd.DeletionAllowed = &r.DeletionAllowed.Value
+		changed["deletion_allowed"] = fmt.Sprint(r.DeletionAllowed.Value)
 	}
 	if r.AutoRotatePeriod.Set {
 		if err := checkAutoRotate(r.AutoRotatePeriod.Value); err != nil {
@@ -93,7 +93,8 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 			return nil, errs.InField("auto_rotate_period", err)
 		}
 		seconds := int64(r.AutoRotatePeriod.Value / time.Second)
-		cmd.AutoRotate, changed["auto_rotate_period"] = &seconds, fmt.Sprint(seconds)
+		cmd.AutoRotate = &seconds
+		changed["auto_rotate_period"] = fmt.Sprint(seconds)
 	}
 	if r.RotationLeadTime.Set {
 		if r.RotationLeadTime.Value < 0 || r.RotationLeadTime.Value > MaxLeadTime || r.RotationLeadTime.Value%time.Second != 0 {
@@ -101,7 +102,8 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 				errs.Errorf(errs.BadRequest, "rotation_lead_time must be 0, or whole seconds up to %s, not %s", MaxLeadTime, r.RotationLeadTime.Value))
 		}
 		seconds := int64(r.RotationLeadTime.Value / time.Second)
-		cmd.Lead, changed["rotation_lead_time"] = &seconds, fmt.Sprint(seconds)
+		cmd.Lead = &seconds
+		changed["rotation_lead_time"] = fmt.Sprint(seconds)
 	}
 	if r.LatestIsSigning.Set {
 		cmd.LatestIsSigning = &r.LatestIsSigning.Value

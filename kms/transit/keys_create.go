@@ -32,11 +32,14 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	need := policy.Update
 	// The create capability is enough for a new key, and for a retry of the request that created
 	// it.
-	if (!exists || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
+	creates := !exists || c.EarlierResult() != nil
+	if creates && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
 	typ, invalid := checkCreate(&req)
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		if err := cmp.Or(invalid, checkKeyName(ref.Name)); err != nil {
 			return nil, err
@@ -126,7 +129,9 @@ func checkSettings(r *wire.KeyCreateRequest) error {
 }
 
 func checkAutoRotate(d time.Duration) error {
-	if d != 0 && d < time.Hour || d > 100*365*24*time.Hour {
+	tooShort := d != 0 && d < time.Hour
+	tooLong := d > 100*365*24*time.Hour
+	if tooShort || tooLong {
 		return errs.InField("auto_rotate_period",
 			errs.Errorf(errs.BadRequest, "auto rotate period must be 0 to disable or at least an hour, and at most 100 years, not %s", d))
 	}
@@ -149,7 +154,8 @@ func (s *Service) Generate(
 	if err != nil {
 		return nil, err
 	}
-	a.Record.KeyVersion, a.Record.KID = number, g.KID
+	a.Record.KeyVersion = number
+	a.Record.KID = g.KID
 	return &keystate.KeyVersion{
 		Mount: mount, Name: name, Number: number, Type: typ, State: keystate.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed,

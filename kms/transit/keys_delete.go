@@ -38,7 +38,9 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 		need |= policy.Sudo
 	}
 	var mount string
-	_, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: "transit/keys/delete", Need: need}
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		wait, err := DeletionGrace(c, a, ref, grace, minGrace)
 		if err != nil {
@@ -75,7 +77,8 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 //
 // Errors: errs.KeyNotFound, and errs.BadRequest if the key is not deleted.
 func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	op := node.Operation{Name: "transit/keys/undelete", Need: policy.Update}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.KeyNotFound)
 		if err == nil {
@@ -122,13 +125,12 @@ func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*keystate.Key, erro
 func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyTrimRequest) (KeyInfo, error) {
 	minAvailable := req.MinAvailableVersion.Value
 	var mount string
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/trim", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: "transit/keys/trim", Need: policy.Update}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		a.Note("min_available_version", fmt.Sprint(minAvailable))
-		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
-		if err == nil {
-			err = CheckUsable(k)
-		}
+		k, err := findUsableKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
 		if err == nil {
 			err = checkTrim(k, minAvailable)
 		}

@@ -61,13 +61,17 @@ func checkLabels(l *wire.KeyLabels) error {
 // changeLabels puts the given labels into a command, and into the fields of its audit record. Error: errs.BadRequest.
 func changeLabels(cmd *keystate.ConfigKey, l *wire.KeyLabels, changed map[string]string) error {
 	if l.Description.Set {
-		cmd.Description, changed["description"] = &l.Description.Value, l.Description.Value
+		cmd.Description = &l.Description.Value
+		changed["description"] = l.Description.Value
 	}
 	if l.Owner.Set {
-		cmd.Owner, changed["owner"] = &l.Owner.Value, l.Owner.Value
+		cmd.Owner = &l.Owner.Value
+		changed["owner"] = l.Owner.Value
 	}
-	if cmd.SetTags = l.Tags != nil; cmd.SetTags {
-		cmd.Tags, changed["tags"] = tagsOf(l), strings.Join(slices.Sorted(maps.Keys(tagsOf(l))), " ")
+	if l.Tags != nil {
+		cmd.SetTags = true
+		cmd.Tags = tagsOf(l)
+		changed["tags"] = strings.Join(slices.Sorted(maps.Keys(tagsOf(l))), " ")
 	}
 	return checkLabels(l)
 }
@@ -75,7 +79,10 @@ func changeLabels(cmd *keystate.ConfigKey, l *wire.KeyLabels, changed map[string
 // warnOfKeptLabels warns if a request to create an existing key has other labels than the key.
 func warnOfKeptLabels(c *node.Call, old *keystate.Key, l *wire.KeyLabels) {
 	kept := old.Labelled()
-	if l.Description.Set && l.Description.Value != kept.Description || l.Owner.Set && l.Owner.Value != kept.Owner || l.Tags != nil && !maps.Equal(tagsOf(l), kept.Tags) {
+	otherDescription := l.Description.Set && l.Description.Value != kept.Description
+	otherOwner := l.Owner.Set && l.Owner.Value != kept.Owner
+	otherTags := l.Tags != nil && !maps.Equal(tagsOf(l), kept.Tags)
+	if otherDescription || otherOwner || otherTags {
 		c.Warn("the existing key's description, owner, and tags weren't changed; change them at keys/" + old.Name +
 			"/config, or with 'signet key config'")
 	}

@@ -116,7 +116,8 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 	var out KeyInfo
 	op := node.Operation{Name: operation, Need: policy.Read}
 	if len(r.Context.Bytes) > 0 {
-		op.Action, op.FindKey = pass.Verify, func() string {
+		op.Action = pass.Verify
+		op.FindKey = func() string {
 			if k, _ := FindKey(c, ref, nil); k != nil && k.Derived {
 				return k.ID()
 			}
@@ -245,7 +246,8 @@ func asSigner(st *state.State, k *keystate.Key) *keystate.Key {
 		return k
 	}
 	shown := *k
-	if shown.Type = v.Type; v.Type != keystate.HMAC {
+	shown.Type = v.Type
+	if v.Type != keystate.HMAC {
 		shown.KeySize = 0
 	}
 	return &shown
@@ -303,7 +305,8 @@ func summarizeKey(st *state.State, k *keystate.Key) KeyInfo {
 	if k.SignerNumber() != k.Latest {
 		out.Versions = append(out.Versions, describeKey(st, k, VersionRange{InUse: true, Only: k.Latest}).Versions...)
 	}
-	out.withVersionInfo, out.summary = true, true
+	out.withVersionInfo = true
+	out.summary = true
 	if issuer := st.Issuer(k.Issuer); issuer != nil {
 		out.issuerPeriod = wire.Int{Value: issuer.Period, Set: true}
 	}

@@ -31,12 +31,11 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 		return KeyInfo{}, err
 	}
 	defer unlock()
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/rotate", Need: policy.Update, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: "transit/keys/rotate", Need: policy.Update, Action: pass.Generate, Key: mount + "/" + ref.Name}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		k, err := FindKey(c, ref, errs.KeyNotFound)
-		if err == nil {
-			err = CheckUsable(k)
-		}
+		k, err := findUsableKey(c, ref, errs.KeyNotFound)
 		if err != nil {
 			return nil, err
 		}

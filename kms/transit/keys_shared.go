@@ -163,7 +163,8 @@ func nameCopy(st *state.State, k *keystate.Key, mount string) (label, path strin
 		return "issuer " + k.Name, "jwt/issuers/" + k.Name
 	}
 	at := st.Mounts().Find(k.Mount).Name()
-	if label = "key " + k.Name; k.Mount != mount {
+	label = "key " + k.Name
+	if k.Mount != mount {
 		label += " on the mount " + at
 	}
 	return label, at + "/keys/" + k.Name

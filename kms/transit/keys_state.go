@@ -74,10 +74,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		if err := CheckStateRequest(&req, a); err != nil {
 			return nil, err
 		}
-		k, err := FindKey(c, ref, errs.KeyNotFound)
-		if err == nil {
-			err = CheckUsable(k)
-		}
+		k, err := findUsableKey(c, ref, errs.KeyNotFound)
 		if err != nil {
 			return nil, err
 		}
@@ -132,7 +129,8 @@ func transitStateCommand(c *node.Call, r *wire.VersionStateRequest, a *gate.Admi
 	if v.State != keystate.Pending || r.State.Value != string(keystate.Active) {
 		return StateCommand(r, a, k, v)
 	}
-	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
+	a.Record.KeyVersion = v.Number
+	a.Record.KID = v.TokenKID()
 	a.Note("from", string(v.State))
 	if !activatesEarly(c) {
 		return nil, errs.Errorf(errs.BadTransition, "%s", pendingAdvice(c, k, v))
@@ -154,7 +152,8 @@ func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err er
 // StateCommand returns the command that moves v to the requested state, or errs.BadTransition if
 // the transition is not allowed.
 func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
-	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
+	a.Record.KeyVersion = v.Number
+	a.Record.KID = v.TokenKID()
 	a.Note("from", string(v.State))
 	to := keystate.VersionState(r.State.Value)
 	if err := k.CheckMove(v, to); err != nil {

@@ -45,7 +45,8 @@ func (k KeyInfo) data() *wire.KeyData {
 		d.LatestVersion = d.DefaultVersion
 	}
 	if k.Derived {
-		d.KDF, d.ConvergentEncryption = "hkdf_sha256", wire.BoolOf(k.Convergent)
+		d.KDF = "hkdf_sha256"
+		d.ConvergentEncryption = wire.BoolOf(k.Convergent)
 	}
 	if k.Convergent {
 		d.ConvergentVersion = -1 // Vault's value for a key whose versions use its scheme 3
@@ -86,7 +87,9 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 		return out
 	}
 	out.Name = strings.Replace(string(v.Type), "ecdsa-p", "P-", 1) // Vault names the curve
-	out.KID, out.State, out.PublicOnly = v.TokenKID(), string(v.State), v.Imported && v.PublicOnly()
+	out.KID = v.TokenKID()
+	out.State = string(v.State)
+	out.PublicOnly = v.Imported && v.PublicOnly()
 	out.JWTKID = v.JWTKID
 
 	// Vault's clients ignore the state, and trust every key that they find. A destroyed version keeps its timestamp.

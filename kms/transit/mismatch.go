@@ -24,7 +24,8 @@ const maxRetried = 1 << 20
 // options. It verifies at most six times, and so is not for batches.
 func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyring.Options, input, sig []byte) {
 	if !o.Fits(v.Type, sig) {
-		if o.JWS = !o.JWS; o.Fits(v.Type, sig) {
+		o.JWS = !o.JWS
+		if o.Fits(v.Type, sig) {
 			c.Warn("the signature seems to use the other marshaling_algorithm: asn1 is DER in base64, " +
 				"and jws is R and S in base64url without padding")
 		} else {
@@ -33,7 +34,9 @@ func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyr
 		}
 		return
 	}
-	if !v.Type.RSA() && !v.Type.ECDSA() || len(input) > maxRetried {
+
+	hasOptions := v.Type.RSA() || v.Type.ECDSA()
+	if !hasOptions || len(input) > maxRetried {
 		return
 	}
 
@@ -45,7 +48,8 @@ func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyr
 		defer release()
 	}
 
-	hashes, paddings := []keyring.Hash{keyring.SHA256, keyring.SHA384, keyring.SHA512}, []string{""}
+	hashes := []keyring.Hash{keyring.SHA256, keyring.SHA384, keyring.SHA512}
+	paddings := []string{""}
 	if o.Prehashed {
 		hashes = []keyring.Hash{o.Hash}
 	}
@@ -74,9 +78,9 @@ func explainInvalidHMAC(c *node.Call, h keyring.Hash, mac []byte) {
 	}
 }
 
-// checkDigest deals with a prehashed input that is the text of a digest. It returns err, the result of
+// explainDigest deals with a prehashed input that is the text of a digest. It returns err, the result of
 // using the input, with that cause if the length was wrong. If the length happened to fit, it warns.
-func checkDigest(c *node.Call, o keyring.Options, input []byte, err error) error {
+func explainDigest(c *node.Call, o keyring.Options, input []byte, err error) error {
 	const longest = 512 // a line of sha512sum fits
 	if !o.Prehashed || len(input) > longest {
 		return err

@@ -79,13 +79,15 @@ func (s *Service) RevokeOpenPGP(ctx context.Context, c *node.Call, ref KeyRef, r
 			return nil, errs.Invalid("version", "must be a version of the key %s that has an OpenPGP certificate", k.Name)
 		}
 		v, record := versions[i], *versions[i].OpenPGP
-		a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
+		a.Record.KeyVersion = v.Number
+		a.Record.KID = v.KID
 		a.Note("openpgp_fingerprint", record.Fingerprint)
 		if len(record.Revocation) == 0 {
 			return nil, errs.Invalid("version", "%d is a subkey, or its certificate was stored without a revocation; "+
 				"revoke it with the primary key in gpg, and store the updated certificate with 'signet pgp adopt'", v.Number)
 		}
-		record.Revoked, record.Published = true, true
+		record.Revoked = true
+		record.Published = true
 		return &keystate.PutOpenPGP{
 			Mount: k.Mount, Name: k.Name, Basis: stored.BasedOn(&versions),
 			Versions: []keystate.OpenPGPVersion{{Number: v.Number, Record: record}},
@@ -137,7 +139,8 @@ func putOpenPGP(c *node.Call, k *keystate.Key, cert *pgp.Certificate, revocation
 			return nil, err
 		}
 		if !slices.Contains(current, v) {
-			if count++; v.Number < signer && inOpenPGPUse(k, v) && !record.Revoked {
+			count++
+			if v.Number < signer && inOpenPGPUse(k, v) && !record.Revoked {
 				return nil, badOpenPGP("version %d would start to sign in place of version %d; retire it first", v.Number, signer)
 			}
 		}

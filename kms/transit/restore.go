@@ -39,7 +39,8 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 	if err != nil {
 		return KeyInfo{}, s.node.Refuse(c, op, err)
 	}
-	op.Action, op.Key = pass.Restore, m.UUID+"/"+ref.Name
+	op.Action = pass.Restore
+	op.Key = m.UUID + "/" + ref.Name
 	var warnings []string
 	var own *keystate.Key
 	// The name may not be known yet, so the key is not locked. The state machine decides races.
@@ -62,7 +63,8 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 			}
 		}
 		dropped := dropBadChains(b)
-		if own = c.View.Key(m.UUID, b.Key.Name); own != nil {
+		own = c.View.Key(m.UUID, b.Key.Name)
+		if own != nil {
 			a.Note("updated", "true")
 		}
 		if err := checkSameKey(c, b, own); err != nil {
@@ -70,7 +72,8 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 		}
 		warnings = append(backupWarnings(b, own, dropped), lostWarnings(c, b)...)
 		// Below ProofLevel only checkSameKey protects an existing key, so one that appears meanwhile must refuse the command.
-		return &keystate.RestoreKey{Backup: *b, Force: req.Force.Value && (own != nil || c.View.Membership.Level >= keystate.ProofLevel)}, nil
+		mayForce := own != nil || c.View.Membership.Level >= keystate.ProofLevel
+		return &keystate.RestoreKey{Backup: *b, Force: req.Force.Value && mayForce}, nil
 	})
 	if err != nil {
 		return KeyInfo{}, err
@@ -102,7 +105,8 @@ func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission
 			if !mountpath.ValidName(k.Name) || gate.LooksSecret(k.Name) {
 				return errs.Errorf(errs.BadRequest, "the key's name is not valid here, or looks like a token or a share; choose another one with restore/NAME")
 			}
-			a.Record.Key, a.Record.KeyVersion = k.Name, k.Latest
+			a.Record.Key = k.Name
+			a.Record.KeyVersion = k.Latest
 			a.Note("key_type", string(k.Type))
 			a.Note("versions", fmt.Sprintf("%d-%d", k.MinAvailable, k.Latest))
 			return cmp.Or(checkAutoRotate(time.Duration(k.AutoRotate)*time.Second), checkRestoreTarget(c, k, force))

@@ -1,7 +1,6 @@
 package transit
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/client/algname"
@@ -27,7 +26,8 @@ type SignOptions struct {
 	AuditClaims []string // Sign only: the input is an unsigned JWT, and its record shows these claims
 }
 
-const zeroSalt = "salt_length=0 means auto, as in Vault, not an empty salt; to verify that the salt is empty, use salt_length=empty"
+const zeroSalt = "salt_length=0 means auto, as in Vault, not an empty salt; to verify that the salt is empty, use " +
+	"salt_length=empty"
 
 // parse converts o to keyring options for key k. Its errors use Vault's wording.
 func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, error) {
@@ -40,6 +40,7 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 		return out, err
 	}
 	out.Prehashed = o.Prehashed
+
 	switch o.Padding {
 	case "", "pss":
 	case "pkcs1v15":
@@ -49,6 +50,7 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 			"unsupported signature algorithm %s; signature_algorithm is the padding of RSA: %s",
 			stateerr.Quote(o.Padding), algname.Advice(o.Padding, []string{wire.PaddingPSS, wire.PaddingPKCS1v15})))
 	}
+
 	switch o.Marshaling {
 	case "", "asn1":
 	case "jws":
@@ -56,9 +58,13 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 	default:
 		return out, errs.InField("marshaling_algorithm", errs.Errorf(errs.BadRequest,
 			"invalid marshaling type %s; %s",
-			stateerr.Quote(o.Marshaling), algname.Advice(o.Marshaling, []string{wire.MarshalingASN1, wire.MarshalingJWS})))
+			stateerr.Quote(o.Marshaling),
+			algname.Advice(o.Marshaling, []string{wire.MarshalingASN1, wire.MarshalingJWS})))
 	}
-	if out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto" && k.Type.RSA() && !out.PKCS1v15 {
+
+	sentZeroSalt := out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto"
+	usesPSS := k.Type.RSA() && !out.PKCS1v15
+	if sentZeroSalt && usesPSS {
 		c.Warn(zeroSalt)
 	}
 	warnOfSignOptions(c, k.Type, out)
@@ -71,56 +77,90 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 // Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, errs.VersionTooNew,
 // errs.VersionTooOld, errs.ApprovalRequired.
 func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
-	var o keyring.Options
-	var t keyOperation
-	t = keyOperation{
-		claims: opts.AuditClaims,
-		op:     node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
-		notFound:  "signing key not found",
-		hashKinds: [2]string{gate.HashSigned, gate.HashSignature},
-		check: func(k *keystate.Key) (err error) {
-			if !k.Type.Signs() {
-				return fmt.Errorf("%w; any key can make an HMAC", wrongType(k.Type, "signing", keystate.KeyType.Signs))
-			}
-			if o, err = opts.parse(c, k); err != nil {
-				return err
-			}
-			return cmp.Or(blamePrehashed(k.Type, o, o.CheckSign(k.Type)), opts.checkAuditClaims(k, batch))
-		},
-		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			input, err := it.checkedInput("input", "sign")
-			if err = cmp.Or(err, checkContext(k, it.Context)); err != nil {
-				return r, audited, err
-			}
-			audited[0] = input
-			warnOfContext(c, k, it.Context)
-			v, err := it.producingVersion(c, k, "signing")
-			if err != nil {
-				return r, audited, err
-			}
-			if err := s.checkApproval(c, t.admission, k, v, o, input); err != nil {
-				return r, audited, checkDigest(c, o, input, err)
-			}
-			sig, public, err := signWith(u, k, v, o, it)
-			if err = checkDigest(c, o, input, err); err != nil {
-				return r, audited, err
-			}
-			audited[1] = sig
-			return Result{Text: formatResult(v.Number, sig, o.JWS), Public: public, Version: v.Number}, audited, nil
-		},
-	}
-	return s.run(c, &t)
+	return s.run(c, ref, &signer{requested: opts}, items, batch)
 }
 
-// signWith signs with v or, if k is derived, with the key for the item's context. Only then does it
-// return a public key.
-func signWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item) (sig, public []byte, err error) {
-	if !k.Derived {
-		sig, err = u.Sign(v, o, it.Input.Bytes)
-		return sig, nil, err
+// signer is the keyOperation of Sign.
+type signer struct {
+	requested SignOptions
+	options   keyring.Options // set by prepare
+}
+
+func (*signer) describe() operationInfo {
+	return operationInfo{
+		name:       "transit/sign",
+		need:       policy.Update,
+		action:     pass.Sign,
+		notFound:   "signing key not found",
+		inputKind:  gate.HashSigned,
+		outputKind: gate.HashSignature,
 	}
-	if err := checkPrivate(v, "derivation"); err != nil {
+}
+
+func (s *signer) prepare(r *keyRequest) error {
+	typ := r.key.Type
+	if !typ.Signs() {
+		return fmt.Errorf("%w; any key can make an HMAC", wrongType(typ, "signing", keystate.KeyType.Signs))
+	}
+
+	options, err := s.requested.parse(r.call, r.key)
+	if err != nil {
+		return err
+	}
+	if err := options.CheckSign(typ); err != nil {
+		return blamePrehashed(typ, options, err)
+	}
+	s.options = options
+
+	return s.requested.checkAuditClaims(r.key, r.batch)
+}
+
+func (s *signer) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
+	var audited auditedValues
+	input, err := it.checkedInput("input", "sign")
+	if err != nil {
+		return Result{}, audited, err
+	}
+	if err := r.recordClaims(input, s.requested.AuditClaims); err != nil {
+		return Result{}, audited, err
+	}
+	if err := checkContext(r.key, it.Context); err != nil {
+		return Result{}, audited, err
+	}
+	warnOfContext(r.call, r.key, it.Context)
+	audited.input = input
+
+	v, err := it.producingVersion(r.call, r.key, "signing")
+	if err != nil {
+		return Result{}, audited, err
+	}
+
+	signature, public, err := s.signIfApproved(r, v, it)
+	err = explainDigest(r.call, s.options, input, err)
+	if err != nil {
+		return Result{}, audited, err
+	}
+	audited.output = signature
+
+	text := formatResult(v.Number, signature, s.options.JWS)
+	return Result{Text: text, Public: public, Version: v.Number}, audited, nil
+}
+
+// signIfApproved signs the item's input, unless the key has an approval rule and the input wasn't approved. A derived
+// key signs with the key for the item's context, and also returns that key's public key.
+func (s *signer) signIfApproved(r *keyRequest, v *keystate.KeyVersion, it *Item) (signature, public []byte, err error) {
+	input := it.Input.Bytes
+	if err := r.service.checkApproval(r.call, r.admission, r.key, v, s.options, input); err != nil {
 		return nil, nil, err
 	}
-	return u.Derive(it.Context.Bytes, false).Sign(v, o, it.Input.Bytes)
+
+	if r.key.Derived {
+		if err := checkPrivate(v, "derivation"); err != nil {
+			return nil, nil, err
+		}
+		return r.use.Derive(it.Context.Bytes, false).Sign(v, s.options, input)
+	}
+
+	signature, err = r.use.Sign(v, s.options, input)
+	return signature, nil, err
 }

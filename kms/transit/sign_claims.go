@@ -28,39 +28,36 @@ const (
 const hashClaim = "claim of transit/sign"
 
 func (o *SignOptions) checkAuditClaims(k *keystate.Key, batch bool) error {
+	tooLong := func(name string) bool { return len(name) > maxClaimName }
 	switch {
 	case len(o.AuditClaims) == 0:
 		return nil
 	case batch || o.Prehashed || k.Derived:
 		return errs.InField("audit_claims",
 			errs.Errorf(errs.BadRequest, "audit_claims cannot be used with batch_input, prehashed or a derived key"))
-	case len(o.AuditClaims) > maxAuditClaims || slices.ContainsFunc(o.AuditClaims, func(name string) bool { return len(name) > maxClaimName }):
+	case len(o.AuditClaims) > maxAuditClaims || slices.ContainsFunc(o.AuditClaims, tooLong):
 		return errs.InField("audit_claims", errs.Errorf(errs.BadRequest,
 			"audit_claims takes at most %d names of %d bytes", maxAuditClaims, maxClaimName))
 	}
 	return nil
 }
 
-// recordClaims copies the named claims into r from the item's input, which must be the signing input of a JWT
+// recordClaims copies the named claims into the audit record. The input must be the signing input of a JWT
 // (RFC 7515, section 5.1). They come from the signed bytes, so a caller cannot misstate them.
-func (s *Service) recordClaims(r *audit.Record, keyID string, it *Item, names []string) error {
-	input, err := it.checkedInput("input", "sign")
-	if err != nil {
-		return err
+func (r *keyRequest) recordClaims(input []byte, names []string) error {
+	if len(names) == 0 {
+		return nil
 	}
-	var claims map[string]jsontext.Value
-	_, segment, _ := bytes.Cut(input, []byte("."))
-	if len(input) <= jose.MaxToken {
-		// The decoder refuses a repeated name, of which a verifier might take the other value.
-		if payload, err := base64.RawURLEncoding.AppendDecode(nil, segment); err != nil || json.Unmarshal(payload, &claims) != nil {
-			claims = nil
-		}
-	}
+
+	claims := parseClaims(input)
 	if claims == nil {
 		return errs.InField("input", errs.Errorf(errs.BadRequest,
-			"with audit_claims the input must be a JWT of at most %d KiB without its signature: two parts in base64url with a dot between them, the second a JSON object",
+			"with audit_claims the input must be a JWT of at most %d KiB without its signature: two parts in "+
+				"base64url with a dot between them, the second a JSON object",
 			jose.MaxToken>>10))
 	}
+
+	record := &r.admission.Record
 	for _, name := range names {
 		value, found := claims[name]
 		if !found {
@@ -72,13 +69,32 @@ func (s *Service) recordClaims(r *audit.Record, keyID string, it *Item, names []
 			text = string(value)
 		}
 		if len(text) > maxClaimValue || strings.HasPrefix(text, audit.HashPrefix) {
-			text = s.node.Hash(hashClaim, keyID, value)
+			text = r.hash(hashClaim, value)
 		}
 		if name == "jti" {
-			r.JTI = text
+			record.JTI = text
 		} else {
-			r.Claims = append(r.Claims, audit.Claim{Name: name, Value: text})
+			record.Claims = append(record.Claims, audit.Claim{Name: name, Value: text})
 		}
 	}
 	return nil
+}
+
+// parseClaims returns the claims in the signing input of a JWT, or nil if input is something else.
+func parseClaims(input []byte) map[string]jsontext.Value {
+	if len(input) > jose.MaxToken {
+		return nil
+	}
+	_, segment, _ := bytes.Cut(input, []byte("."))
+	payload, err := base64.RawURLEncoding.AppendDecode(nil, segment)
+	if err != nil {
+		return nil
+	}
+
+	// The decoder rejects a repeated name, of which a verifier might take the other value.
+	var claims map[string]jsontext.Value
+	if err := json.Unmarshal(payload, &claims); err != nil {
+		return nil
+	}
+	return claims
 }

@@ -64,7 +64,7 @@ func (s *Service) Upsert(ctx context.Context, c *node.Call, ref KeyRef, opts Ups
 		created, err := s.createToEncrypt(ctx, c, ref, opts, items, batch)
 		switch {
 		case created:
-			return s.encrypt(c, policy.Create, ref, items, batch)
+			return s.run(c, ref, encrypter{need: policy.Create}, items, batch)
 		case errs.IsStale(err):
 			// Retry here: the transport does not keep an encrypt request's body for a second attempt.
 			if err := s.catchUp(ctx, c); err != nil {
@@ -124,7 +124,9 @@ func (s *Service) createToEncrypt(ctx context.Context, c *node.Call, ref KeyRef,
 	if c.View.Key(mount, ref.Name) != nil {
 		return false, nil
 	}
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Create, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: operation, Need: policy.Create, Action: pass.Generate, Key: mount + "/" + ref.Name}
+	_, err = s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		a.Note("upsert", "true")
 		if err := cmp.Or(checkUpsertAllowed(c, ref), checkBatch(items, batch)); err != nil {
@@ -158,7 +160,7 @@ func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (
 	if err != nil {
 		return k, err
 	}
-	if err := cmp.Or(checkKeyName(name), requireEncryption("encryption")(&k)); err != nil {
+	if err := cmp.Or(checkKeyName(name), checkEncrypts(&k, "encryption")); err != nil {
 		return k, err
 	}
 	check := func(it Item) error {

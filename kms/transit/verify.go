@@ -1,7 +1,6 @@
 package transit
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -18,7 +17,7 @@ import (
 //
 // Errors: errs.BadSignature, errs.BadHMAC, errs.NoHMACKey, and the errors listed for Sign.
 func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
-	signatures, macs := 0, 0
+	var signatures, macs int
 	for i := range items {
 		switch it := &items[i]; {
 		case it.Signature != "" && it.HMAC == "":
@@ -27,53 +26,86 @@ func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Ite
 			macs++
 		}
 	}
+
 	if macs > 0 {
-		return s.verifyHMAC(c, ref, opts, items, batch, signatures > 0)
+		return s.run(c, ref, &hmacVerifier{requested: opts, mixed: signatures > 0}, items, batch)
 	}
-	return s.verifySignature(c, ref, opts, items, batch)
+	return s.run(c, ref, &verifier{requested: opts}, items, batch)
 }
 
-func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
-	var o keyring.Options
-	return s.run(c, &keyOperation{
-		op: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.Verify}, ref: ref, items: items, batch: batch,
-		notFound:  "signature verification key not found",
-		hashKinds: [2]string{gate.HashVerified, gate.HashSignature},
-		check: func(k *keystate.Key) (err error) {
-			if !k.Type.Signs() {
-				return fmt.Errorf("%w; an HMAC belongs in the field 'hmac'", wrongType(k.Type, "verification of a signature", keystate.KeyType.Signs))
-			}
-			if o, err = opts.parse(c, k); err != nil {
-				return err
-			}
-			return blamePrehashed(k.Type, o, o.Check(k.Type))
-		},
-		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			input, err := it.checkedInput("input", "verify")
-			if err = cmp.Or(err, checkContext(k, it.Context)); err != nil {
-				return r, audited, err
-			}
-			audited[0] = input
-			warnOfContext(c, k, it.Context)
-			if err := it.checkSignatureOrHMAC(); err != nil {
-				return r, audited, err
-			}
-			number, sig, err := parseResult(it.Signature, o.JWS, errs.BadSignature)
-			if err != nil {
-				return r, audited, errs.InField("signature", err)
-			}
-			v, err := acceptingVersion(c, k, number, errs.BadSignature)
-			if err != nil {
-				return r, audited, errs.InField("signature", err)
-			}
-			audited[1] = sig
-			valid, err := verifyWith(u, k, v, o, it, sig)
-			if err == nil && !valid && !batch {
-				explainInvalid(c, u, v, o, input, sig)
-			}
-			return Result{Valid: valid, Version: number}, audited, checkDigest(c, o, input, err)
-		},
-	})
+// verifier is the keyOperation of Verify for signatures.
+type verifier struct {
+	requested SignOptions
+	options   keyring.Options // set by prepare
+}
+
+func (*verifier) describe() operationInfo {
+	return operationInfo{
+		name:       "transit/verify",
+		need:       policy.Update,
+		action:     pass.Verify,
+		notFound:   "signature verification key not found",
+		inputKind:  gate.HashVerified,
+		outputKind: gate.HashSignature,
+	}
+}
+
+func (o *verifier) prepare(r *keyRequest) (err error) {
+	typ := r.key.Type
+	if !typ.Signs() {
+		return fmt.Errorf("%w; an HMAC belongs in the field 'hmac'",
+			wrongType(typ, "verification of a signature", keystate.KeyType.Signs))
+	}
+
+	o.options, err = o.requested.parse(r.call, r.key)
+	if err != nil {
+		return err
+	}
+	return blamePrehashed(typ, o.options, o.options.Check(typ))
+}
+
+func (o *verifier) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
+	var audited auditedValues
+	input, err := it.checkedInput("input", "verify")
+	if err != nil {
+		return Result{}, audited, err
+	}
+	if err := checkContext(r.key, it.Context); err != nil {
+		return Result{}, audited, err
+	}
+	warnOfContext(r.call, r.key, it.Context)
+	audited.input = input
+
+	if err := it.checkSignatureOrHMAC(); err != nil {
+		return Result{}, audited, err
+	}
+	number, signature, err := parseResult(it.Signature, o.options.JWS, errs.BadSignature)
+	if err != nil {
+		return Result{}, audited, errs.InField("signature", err)
+	}
+	v, err := acceptingVersion(r.call, r.key, number, errs.BadSignature)
+	if err != nil {
+		return Result{}, audited, errs.InField("signature", err)
+	}
+	audited.output = signature
+
+	valid, err := o.verify(r, v, it, signature)
+	if err == nil && !valid && !r.batch {
+		explainInvalid(r.call, r.use, v, o.options, input, signature)
+	}
+	return Result{Valid: valid, Version: number}, audited, explainDigest(r.call, o.options, input, err)
+}
+
+// verify checks the signature with v or, if the key is derived, with the key for the item's context.
+func (o *verifier) verify(r *keyRequest, v *keystate.KeyVersion, it *Item, signature []byte) (bool, error) {
+	if !r.key.Derived {
+		return r.use.Verify(v, o.options, it.Input.Bytes, signature)
+	}
+
+	if err := checkPrivate(v, "derivation"); err != nil {
+		return false, err
+	}
+	return r.use.Derive(it.Context.Bytes, false).Verify(v, o.options, it.Input.Bytes, signature)
 }
 
 // checkSignatureOrHMAC checks that the item has either a signature or an HMAC, and no CMAC.
@@ -88,15 +120,4 @@ func (it *Item) checkSignatureOrHMAC() error {
 		return errs.Errorf(errs.BadSignature, "neither a 'signature' nor an 'hmac' were given to verify")
 	}
 	return nil
-}
-
-// verifyWith is the counterpart of signWith.
-func verifyWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item, sig []byte) (bool, error) {
-	if !k.Derived {
-		return u.Verify(v, o, it.Input.Bytes, sig)
-	}
-	if err := checkPrivate(v, "derivation"); err != nil {
-		return false, err
-	}
-	return u.Derive(it.Context.Bytes, false).Verify(v, o, it.Input.Bytes, sig)
 }

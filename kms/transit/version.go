@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -18,22 +19,23 @@ type VersionID struct {
 // the default, which is the latest version that is not pending.
 //
 // It fails if the selected version is suspended, retired or compromised. It never falls back to an
-// older version, whose output clients no longer expect.
+// older version, whose output clients no longer expect. Confirm checks the state again before the response, so that
+// a compromised or destroyed version stays unusable (invariants 7 and 11).
 func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose string) (*keystate.KeyVersion, error) {
+	// MinDecryption counts too, because nobody could decrypt or verify the output of an older version.
+	oldest := max(k.MinEncryption, k.MinDecryption, k.MinAvailable)
 	switch {
 	case requested < 0:
 		return nil, errs.Errorf(errs.BadRequest, "requested version for %s is negative", purpose)
 	case requested > int64(k.Latest):
-		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version, which is %d", purpose, k.Latest)
-	case requested != 0 && requested < int64(max(k.MinEncryption, k.MinDecryption, k.MinAvailable)):
-		// Versions below MinDecryption are refused too, because nobody could decrypt or verify
-		// their output.
-		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version, which is %d; omit key_version", purpose, max(k.MinEncryption, k.MinDecryption, k.MinAvailable))
+		return nil, errs.Errorf(errs.VersionTooNew,
+			"requested version for %s is higher than the latest key version, which is %d", purpose, k.Latest)
+	case requested != 0 && requested < int64(oldest):
+		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption "+
+			"key version, which is %d; omit key_version", purpose, oldest)
 	}
-	number := uint32(requested)
-	if number == 0 {
-		number = k.SignerNumber()
-	}
+
+	number := cmp.Or(uint32(requested), k.SignerNumber())
 	v, err := findVersion(c, k, number)
 	if err != nil {
 		return nil, err
@@ -41,6 +43,7 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 	if !v.State.Produces() {
 		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
 	}
+
 	c.ProducesWith(v)
 	return v, nil
 }
@@ -54,7 +57,8 @@ func (it *Item) producingVersion(c *node.Call, k *keystate.Key, purpose string) 
 	return v, err
 }
 
-// acceptingVersion returns the given version if it may still verify or decrypt.
+// acceptingVersion returns the given version if it may still verify or decrypt. Like ProducingVersion, it keeps a
+// compromised or destroyed version unusable until the response is sent (invariants 7 and 11).
 func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.Error) (*keystate.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
@@ -74,14 +78,17 @@ func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.E
 			"%v: it uses version %d, but min_decryption_version of the key %s is %d; %s",
 			errs.VersionTooOld, number, k.Name, k.MinDecryption, advice)
 	}
+
 	v, err := findVersion(c, k, number)
-	if err == nil && !v.State.Accepts() {
+	if err != nil {
+		return nil, err
+	}
+	if !v.State.Accepts() {
 		return nil, versionStateError(c, v, "verification or decryption", acceptingAdvice(c, k, v))
 	}
-	if err == nil {
-		c.AcceptsWith(v)
-	}
-	return v, err
+
+	c.AcceptsWith(v)
+	return v, nil
 }
 
 func findVersion(c *node.Call, k *keystate.Key, number uint32) (*keystate.KeyVersion, error) {
@@ -96,7 +103,8 @@ func checkPrivate(v *keystate.KeyVersion, purpose string) error {
 	if !v.PublicOnly() {
 		return nil
 	}
-	return errs.Errorf(errs.KeyTypeUnsupported, "version %d of the key %s is only a public key and cannot be used for %s: import its private key", v.Number, v.Name, purpose)
+	return errs.Errorf(errs.KeyTypeUnsupported, "version %d of the key %s is only a public key and cannot be used "+
+		"for %s: import its private key", v.Number, v.Name, purpose)
 }
 
 // amendableVersion returns version n of k, unless it is compromised or destroyed.
@@ -105,9 +113,11 @@ func amendableVersion(c *node.Call, k *keystate.Key, n int64, purpose string) (*
 	case n <= 0:
 		return nil, errs.Errorf(errs.BadRequest, "'version' must be positive")
 	case n > int64(k.Latest):
-		return nil, errs.Errorf(errs.VersionTooNew, "the key %s has no version %d yet; the latest is %d", k.Name, n, k.Latest)
+		return nil, errs.Errorf(errs.VersionTooNew,
+			"the key %s has no version %d yet; the latest is %d", k.Name, n, k.Latest)
 	case n < int64(k.MinAvailable):
-		return nil, errs.Errorf(errs.VersionTooOld, "version %d of the key %s was trimmed; the oldest is %d", n, k.Name, k.MinAvailable)
+		return nil, errs.Errorf(errs.VersionTooOld,
+			"version %d of the key %s was trimmed; the oldest is %d", n, k.Name, k.MinAvailable)
 	}
 	v, err := findVersion(c, k, uint32(n))
 	if err == nil && !v.Amendable() {

@@ -58,7 +58,8 @@ func (s *Service) readWrappingKey(c *node.Call, read node.Operation, found *keys
 		if found == nil {
 			return errs.PermissionDenied // unreachable: found is nil only for a caller that Read denies
 		}
-		a.Record.KeyVersion, a.Record.KID = found.Number, found.KID
+		a.Record.KeyVersion = found.Number
+		a.Record.KID = found.KID
 		return nil
 	})
 }
