@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
@@ -111,6 +112,10 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 	}
 	if err := changeLabels(cmd, &r.KeyLabels, changed); err != nil {
 		return nil, err
+	}
+
+	for name, text := range changed {
+		changed[name] = changes.HideSecrets(a, k.ID(), name, text)
 	}
 	a.Record.Fields = changed
 	if len(changed) == 0 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -87,7 +88,7 @@ func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admis
 		a.Note("convergent_encryption", "true")
 	}
 	if owner := k.Labelled().Owner; owner != "" {
-		a.Note("owner", owner)
+		a.Note("owner", changes.HideSecrets(a, k.ID(), "owner", owner))
 	}
 	v, err := s.Generate(ctx, c, a, k.Mount, k.Name, c.View.FirstVersion(k.Mount, k.Name), k.Type, int(k.KeySize))
 	if err != nil {

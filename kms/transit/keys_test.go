@@ -86,3 +86,31 @@ func TestAnswersShowABoundedNumberOfVersions(t *testing.T) {
 		t.Errorf("a version that is not there yet: %v", err)
 	}
 }
+
+func TestRecordsHideCredentialsInLabels(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ref := transit.KeyRef{Mount: "transit", Name: "k"}
+	labels := wire.KeyLabels{
+		Description: wire.StringOf("see https://hunter2@wiki.example/keys?token=hunter2"),
+		Owner:       wire.StringOf("https://ann:hunter2@teams.example"),
+		Tags:        &wire.Map{"https://ann:hunter2@tags.example": ""},
+	}
+
+	_, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/k"), ref, wire.KeyCreateRequest{KeyLabels: labels})
+	n.Succeeds(err)
+	c := n.RootCall("transit/keys/k/config")
+	key, err := n.Transit.ConfigKey(t.Context(), c, ref, wire.KeyConfigRequest{KeyLabels: labels})
+	n.Succeeds(err)
+
+	log := string(n.AuditLog())
+	if strings.Contains(log, "hunter2") {
+		t.Errorf("the audit log contains the credential:\n%s", log)
+	}
+	if !strings.Contains(log, "wiki.example/keys") {
+		t.Error("the audit log lacks the rest of the description")
+	}
+	if got := key.Labelled().Description; got != labels.Description.Value {
+		t.Errorf("the stored description is %q, want it unchanged", got)
+	}
+}

@@ -28,6 +28,13 @@ func Secret(secret stored.Secret) string {
 	return Fingerprint([]byte(string(secret)))
 }
 
+// HideSecrets returns a setting's text as [Note] would record it, for an operation that records the setting itself.
+// The object is the same as [Object.ID].
+func HideSecrets(a *gate.Admission, object, name, text string) string {
+	f := flattened{hash: func(name, value string) string { return a.HashSetting(object, name, value) }}
+	return f.hideInText(name, text)
+}
+
 // hideSecrets returns a copy of a JSON value without the secrets that people put into ordinary settings.
 func (f *flattened) hideSecrets(name string, value any) any {
 	switch v := value.(type) {
