@@ -74,3 +74,15 @@ func (w *verifier) noLongerActive() error {
 	}
 	return errs.Errorf(errs.Busy, "a token became inactive during the request, so the response was withheld; try again")
 }
+
+// foreignUnchanged withholds the response if the foreign issuer was written or deleted during the request.
+func (w *verifier) foreignUnchanged(now *node.Call) error {
+	switch f := w.issuer.foreign; {
+	case now.View.Foreign(f.Name) == f.Foreign:
+		return nil
+	case w.singleUse && w.active != nil:
+		return errs.Errorf(errs.OutcomeUnknown, "the single-use token was consumed, "+
+			"but the foreign issuer %s changed during the request; do not accept it", f.Name)
+	}
+	return errs.ChangedMeanwhile("foreign issuer", w.issuer.Name)
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -266,4 +267,19 @@ func (i *IssuerView) numberOf(v *replica.View, k *keystate.Key, kid string) (uin
 	i.kids.Store(k.Name, index)
 	number, ok := index.byKID[kid]
 	return number, ok
+}
+
+// IssuersEncryptingWith returns the issuers that may use a transit key to encrypt and decrypt their tokens.
+// Their callers need no capability on that key.
+func IssuersEncryptingWith(v *replica.View, k *keystate.Key) (names []string) {
+	v.Issuers(func(i *issuerstate.Issuer) {
+		if i.Deleted != 0 || i.Mount != k.Mount {
+			return
+		}
+		keys, err := viewOf(v, i).decryptionKeys()
+		if err != nil || slices.ContainsFunc(keys, func(d decryptionKey) bool { return d.key == k.Name }) {
+			names = append(names, i.Name)
+		}
+	})
+	return names
 }

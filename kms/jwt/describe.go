@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -69,4 +70,14 @@ func timeOf(nanos int64) time.Time {
 		return time.Time{}
 	}
 	return time.Unix(0, nanos).UTC()
+}
+
+// describeStoredProfile is like describeProfile, and adds whether the profile makes ID tokens, which its
+// definition alone does not tell.
+func describeStoredProfile(c *node.Call, p *issuerstate.Profile) (wire.ProfileData, error) {
+	d, err := describeProfile(p)
+	if i, missing := FindIssuer(c.View, p.Issuer); missing == nil {
+		d.IDTokens, d.NoIDTokens = i.MakesIDTokens(p.Name), i.WhyNoIDTokens(p.Name)
+	}
+	return d, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -268,4 +269,27 @@ func (w *verifier) explainScopes(t *checkedToken) wire.JWTCheck {
 		return failed(wire.JWTCheckScopes, jose.ReasonInsufficientScope, "the token lacks a required scope")
 	}
 	return passed(wire.JWTCheckScopes, "the token has every required scope")
+}
+
+// explainForeignKey says why a foreign token has the reason unknown_key or bad_signature.
+func explainForeignKey(t *checkedToken) string {
+	switch {
+	case !keysource.Lists(t.foreign.Rules.Algs, string(t.token.Header.Alg)):
+		return "the token's alg is not one of the foreign issuer's algs"
+	case t.reason == jose.ReasonUnknownKey:
+		return "the foreign issuer publishes no key for the token's kid and alg; " +
+			"this node fetches its keys at most once every 30 seconds"
+	}
+	return badSignatureHint
+}
+
+// explainProof returns the check of a bound token's holder, and none for another token.
+func (w *verifier) explainProof(t *checkedToken) []wire.JWTCheck {
+	switch {
+	case t.boundKey() == "":
+		return nil
+	case w.allowBound:
+		return []wire.JWTCheck{notChecked(wire.JWTCheckProof, "the token is bound to the key in its claim cnf: accept it only with a DPoP proof of that key")}
+	}
+	return []wire.JWTCheck{failed(wire.JWTCheckProof, jose.ReasonBadProof, boundHint)}
 }

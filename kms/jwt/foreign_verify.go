@@ -56,18 +56,6 @@ func foreignRevocationKeys(st *state.State, urls ...string) (keys []revocation.K
 	return keys
 }
 
-// foreignUnchanged withholds the response if the foreign issuer was written or deleted during the request.
-func (w *verifier) foreignUnchanged(now *node.Call) error {
-	switch f := w.issuer.foreign; {
-	case now.View.Foreign(f.Name) == f.Foreign:
-		return nil
-	case w.singleUse && w.active != nil:
-		return errs.Errorf(errs.OutcomeUnknown, "the single-use token was consumed, "+
-			"but the foreign issuer %s changed during the request; do not accept it", f.Name)
-	}
-	return errs.ChangedMeanwhile("foreign issuer", w.issuer.Name)
-}
-
 func checkOpen(f *issuerstate.Foreign) error {
 	if f.Closed {
 		return errs.Errorf(errs.BadRequest, "the foreign issuer %s was disabled by a restore; check its settings, "+
@@ -232,16 +220,4 @@ func (t *checkedToken) boundKey() string {
 		return t.claims.KeyThumbprint()
 	}
 	return boundKey(t.claims)
-}
-
-// explainForeignKey says why a foreign token has the reason unknown_key or bad_signature.
-func explainForeignKey(t *checkedToken) string {
-	switch {
-	case !keysource.Lists(t.foreign.Rules.Algs, string(t.token.Header.Alg)):
-		return "the token's alg is not one of the foreign issuer's algs"
-	case t.reason == jose.ReasonUnknownKey:
-		return "the foreign issuer publishes no key for the token's kid and alg; " +
-			"this node fetches its keys at most once every 30 seconds"
-	}
-	return badSignatureHint
 }

@@ -7,14 +7,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -333,4 +337,15 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 			"so logins with that profile can't refresh their tokens until you recreate it")
 	}
 	return err
+}
+
+// noteProfileChange adds a profile's settings to the audit record of a write.
+func noteProfileChange(a *gate.Admission, before, after *issuerstate.Profile) {
+	changes.Note(a, before, after, func(p *issuerstate.Profile) changes.Object {
+		return changes.Object{
+			Declared: settings.For[wire.Profile](),
+			Data:     jsontext.Value(p.Definition),
+			ID:       p.Issuer + "/" + p.Name,
+		}
+	})
 }
