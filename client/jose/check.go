@@ -65,21 +65,34 @@ func (c *Claims) CheckAudience(d *Requirements) Reason {
 // sections 4.1.4 and 4.1.5). If iat is further in the future than the leeway allows, the token is
 // also reported as not yet valid.
 func (c *Claims) CheckTime(d *Requirements) Reason {
+	// The issuer's clock may show any time from earliest to latest.
 	leeway := min(max(d.Leeway, 0), MaxLeeway)
-	early, late := d.Now-leeway, d.Now+leeway
-	if !c.Expires.Set() || c.Expires.reached(early) {
+	earliest := d.Now - leeway
+	latest := d.Now + leeway
+
+	expired := !c.Expires.Set() || c.Expires.reached(earliest)
+	if expired || c.olderThan(d.MaxAge, earliest) {
 		return ReasonExpired
 	}
-	if d.MaxAge != 0 && (d.MaxAge < 0 || !c.IssuedAt.Set() || early-c.IssuedAt.seconds > d.MaxAge) {
-		return ReasonExpired
-	}
-	if c.NotBefore.Set() && !c.NotBefore.reached(late) {
-		return ReasonNotYetValid
-	}
-	if c.IssuedAt.Set() && !c.IssuedAt.reached(late) {
+
+	startsLater := c.NotBefore.Set() && !c.NotBefore.reached(latest)
+	issuedLater := c.IssuedAt.Set() && !c.IssuedAt.reached(latest)
+	if startsLater || issuedLater {
 		return ReasonNotYetValid
 	}
 	return ReasonNone
+}
+
+// olderThan reports whether the token fails [Requirements.MaxAge] at the time now. A token without iat may be of any
+// age, so it fails every limit.
+func (c *Claims) olderThan(maxAge, now int64) bool {
+	if maxAge == 0 {
+		return false
+	}
+	if maxAge < 0 || !c.IssuedAt.Set() {
+		return true
+	}
+	return now-c.IssuedAt.seconds > maxAge
 }
 
 // HasScope reports whether the token has every scope in the space-separated list, which may be
@@ -87,7 +100,8 @@ func (c *Claims) CheckTime(d *Requirements) Reason {
 func (c *Claims) HasScope(want string) bool {
 	for want != "" {
 		var one string
-		if one, want, _ = strings.Cut(want, " "); one != "" && !ScopeIn(c.Scope, one) {
+		one, want, _ = strings.Cut(want, " ")
+		if one != "" && !ScopeIn(c.Scope, one) {
 			return false
 		}
 	}
