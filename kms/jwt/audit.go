@@ -134,6 +134,11 @@ func validContextName(name string) bool {
 	return name != "" && len(name) <= maxContextName
 }
 
+// hashOfToken returns the HMAC that identifies one of the issuer's tokens in the audit log.
+func (s *Service) hashOfToken(i *IssuerView, token []byte) string {
+	return s.node.Hash(gate.HashToken, i.UUID, token)
+}
+
 // hashOfClaim returns the keyed hash of a claim's JSON value.
 func (s *Service) hashOfClaim(issuer, name string, value []byte) string {
 	return s.node.Gate.Hash(audit.Domain{Kind: gate.HashClaim, Key: issuer, Name: name}, value)

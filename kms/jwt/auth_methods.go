@@ -26,30 +26,41 @@ type Credential struct {
 // CheckLogin applies the checks of [Service.Verify] that an auth method cannot make with an issuer's JWKS:
 // revocation, single use, the state of the signing key, and binding to a key. Every auth method that accepts
 // a JWT must call it. It returns the reason to reject the token and a message for its sender, or ReasonNone.
+// Anything that was revoked or marked as compromised thus stays that way for logins too (invariant 11).
 func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 	t := checkedToken{token: cred.Token, claims: revocableClaims(cred.Token.Payload)}
 	i := viewOfIss(c.View, t.claims.Issuer)
-	if t.foreign = i.foreign; t.isIDToken() { // an ID token names its client only in aud
+	t.foreign = i.foreign
+	if t.isIDToken() { // an ID token names its client only in aud
 		t.claims.ClientID, _ = claimvalue.String(claimvalue.Find(t.claims.Raw, "/aud"))
 	}
+
+	// A renewal ignores that a token was used, so that reason must not hide a revocation or a compromise.
 	reason := i.revoked(c, t.claims)
-	used := reason == jose.ReasonReplayed // a renewal ignores this reason, so it must not hide a revocation or a compromise
-	if reason == jose.ReasonRevoked || used && issuedBefore(t.claims, i.RevokedBefore(c.View, t.claims.Subject, t.claims.ClientID)) {
+	used := reason == jose.ReasonReplayed
+	usedAndRevoked := used && issuedBefore(t.claims, i.RevokedBefore(c.View, t.claims.Subject, t.claims.ClientID))
+	if reason == jose.ReasonRevoked || usedAndRevoked {
 		return jose.ReasonRevoked, "the token has been revoked"
 	}
+
 	v := i.versionOf(cred)
 	if v != nil {
 		c.NoteCompromised(v)
 	}
+
+	boundByProvider := t.foreign != nil && t.hasConfirmation()
+	bound := boundByProvider || t.boundKey() != ""
 	switch {
 	case v != nil && v.Compromised != 0, c.View.KeyCompromised(cred.Signer):
 		return jose.ReasonKeyCompromised, "the key that signed the token is compromised"
 	case used:
 		return reason, "the token has been used up by a single-use verification"
 	case v != nil && i.hasWithdrawn(v):
-		return jose.ReasonUnknownKey, "the key that signed the token is suspended or destroyed, or its issuer is deleted"
-	case !cred.FromProvider && (t.boundKey() != "" || t.foreign != nil && t.hasConfirmation()):
-		return jose.ReasonBadProof, "the token is bound to a key (cnf), and a login cannot check the proof: log in with an unbound token"
+		return jose.ReasonUnknownKey,
+			"the key that signed the token is suspended or destroyed, or its issuer is deleted"
+	case bound && !cred.FromProvider:
+		return jose.ReasonBadProof,
+			"the token is bound to a key (cnf), and a login cannot check the proof: log in with an unbound token"
 	}
 	return jose.ReasonNone, ""
 }
@@ -103,5 +114,9 @@ func (i *IssuerView) versionOf(cred Credential) *keystate.KeyVersion {
 // hasWithdrawn reports whether logins must reject the tokens of a version. Destroying an imported version, or
 // deleting its issuer, does not withdraw the key: its former signer may be using it again.
 func (i *IssuerView) hasWithdrawn(v *keystate.KeyVersion) bool {
-	return v.State == keystate.Suspended || !v.Imported && (v.State == keystate.Destroyed || i.Deleted != 0)
+	if v.State == keystate.Suspended {
+		return true
+	}
+	gone := v.State == keystate.Destroyed || i.Deleted != 0
+	return gone && !v.Imported
 }

@@ -15,39 +15,63 @@ type activeToken struct {
 	claims *jose.Claims
 }
 
-// requireActive arranges for the token to be checked again just before the response is sent. If the
-// token has become inactive, the response is withheld. All tokens of a request share one
-// stillActive check.
+// requireActive has Node.Confirm check the token and its key version again, just before the response is sent. All
+// tokens of a request share one stillActive check.
 func (w *verifier) requireActive(t *checkedToken) {
+	if t.version != nil {
+		w.c.AcceptsWith(t.version)
+	}
 	if w.active == nil {
 		w.c.Require(w.stillActive)
 	}
-	w.active = append(w.active, activeToken{cmp.Or(t.token.Header.Typ, "JWT"), t.claims})
+	w.active = append(w.active, activeToken{typ: cmp.Or(t.token.Header.Typ, "JWT"), claims: t.claims})
 }
 
-// stillActive checks the tokens in w.active again, just before the response is sent. It fails if
-// any has been revoked or no longer fits the required profile. See noLongerActive for the errors.
+// forgetActive undoes requireActive. Call it if the caller mustn't learn that a token is active, because an error
+// from the final check would reveal that.
+func (w *verifier) forgetActive() {
+	w.active = nil
+	w.c.Accepted = nil
+}
+
+// stillActive checks the tokens in w.active again at the end of the request (invariant 7). It fails if any of them
+// has been revoked or no longer fits the required profile. See noLongerActive for the errors.
 func (w *verifier) stillActive(now *node.Call) error {
-	i, err := FindIssuer(now.View, w.issuer.Name)
-	if w.issuer.foreign != nil {
-		i, err = w.issuer, nil // foreignUnchanged has passed
-	}
-	if err != nil {
-		return nil // the issuer was deleted, so the key check registered by AcceptsWith fails the request
-	}
-	rules := w.rules
-	if rules != nil {
-		p := i.profiles[w.profile]
-		if p == nil {
-			return w.noLongerActive()
+	i := w.issuer // a foreign issuer is still the same, because foreignUnchanged has passed
+	if i.foreign == nil {
+		var err error
+		i, err = FindIssuer(now.View, i.Name)
+		if err != nil {
+			return nil // the issuer was deleted, so the key check registered by AcceptsWith fails the request
 		}
-		if rules, err = p.rules(); err != nil {
-			return err
-		}
+	}
+
+	if err := w.stillFitProfile(i); err != nil {
+		return err
 	}
 	for _, t := range w.active {
-		fits := rules == w.rules || jose.TypeEqual(rules.Typ(), t.typ) && rules.Fits(t.claims)
-		if !fits || w.revokedSince(now, i, t.claims) {
+		if w.revokedSince(now, i, t.claims) {
+			return w.noLongerActive()
+		}
+	}
+	return nil
+}
+
+// stillFitProfile checks the active tokens against the required profile as it is in i, if that has changed.
+func (w *verifier) stillFitProfile(i *IssuerView) error {
+	if w.rules == nil {
+		return nil
+	}
+	if !i.HasProfile(w.profile) {
+		return w.noLongerActive()
+	}
+
+	rules, err := i.Rules(w.profile)
+	if err != nil || rules == w.rules {
+		return err
+	}
+	for _, t := range w.active {
+		if !jose.TypeEqual(rules.Typ(), t.typ) || !rules.Fits(t.claims) {
 			return w.noLongerActive()
 		}
 	}
@@ -58,7 +82,8 @@ func (w *verifier) stillActive(now *node.Call) error {
 // request verified it.
 func (w *verifier) revokedSince(now *node.Call, i *IssuerView, claims *jose.Claims) bool {
 	reason := i.revoked(now, claims)
-	if reason == jose.ReasonReplayed && w.singleUse { // not a replay: this request used the token up itself, so check only the revoked-before time
+	usedByThisRequest := reason == jose.ReasonReplayed && w.singleUse
+	if usedByThisRequest { // that reason hides a revocation of the subject or application
 		return issuedBefore(claims, i.RevokedBefore(now.View, claims.Subject, claims.ClientID))
 	}
 	return reason != jose.ReasonNone
@@ -75,7 +100,8 @@ func (w *verifier) noLongerActive() error {
 	return errs.Errorf(errs.Busy, "a token became inactive during the request, so the response was withheld; try again")
 }
 
-// foreignUnchanged withholds the response if the foreign issuer was written or deleted during the request.
+// foreignUnchanged withholds the response if the foreign issuer was written or deleted during the request,
+// because access is checked again at the end of a request (invariant 7).
 func (w *verifier) foreignUnchanged(now *node.Call) error {
 	switch f := w.issuer.foreign; {
 	case now.View.Foreign(f.Name) == f.Foreign:

@@ -33,35 +33,42 @@ import (
 //
 // Errors: the same as Verify.
 func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token string) (Verdict, error) {
-	var out Verdict
-	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
-	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		if token == "" {
-			return errs.Errorf(errs.BadRequest, "missing token to decrypt")
-		}
-		w, err := s.newVerifier(c, i, u, &d)
-		if err != nil {
-			return err
-		}
-		a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(token))
-		t, err := w.decrypt(a, token)
-		if err != nil {
-			return err
-		}
-		w.record(a, token, &t)
-		if out = t.verdict(); !out.Active {
-			w.hintAtVerdict(token, &t)
-			hintSigned(c, token, t.reason)
-		}
-		if d.Explain {
-			out.Checks = w.explainNested(token, &t)
-		}
-		return nil
+	op := node.Operation{
+		Name:    "jwt/decrypt",
+		Need:    policy.Update,
+		Action:  pass.Verify,
+		Further: func() []gate.Right { return decryptRights(c, issuer) },
+	}
+	return useIssuer(s, c, op, issuer, ordinaryOnly, func(r issuerCall) (Verdict, error) {
+		return r.decrypt(&d, token)
 	})
+}
+
+func (r issuerCall) decrypt(d *VerifyOptions, token string) (Verdict, error) {
+	if token == "" {
+		return Verdict{}, errs.Errorf(errs.BadRequest, "missing token to decrypt")
+	}
+	w, err := r.newVerifier(d)
 	if err != nil {
 		return Verdict{}, err
 	}
-	return out, nil
+
+	r.a.Record.Input = r.s.hashOfToken(r.issuer, []byte(token))
+	t, err := w.decrypt(r.a, token)
+	if err != nil {
+		return Verdict{}, err
+	}
+	w.record(r.a, token, &t)
+
+	verdict := t.verdict()
+	if !verdict.Active {
+		w.hintAtVerdict(token, &t)
+		hintSigned(r.c, token, t.reason)
+	}
+	if d.Explain {
+		verdict.Checks = w.explainNested(token, &t)
+	}
+	return verdict, nil
 }
 
 // decrypt checks a compact JWE and the token inside it. An error means that the node failed, not
@@ -78,12 +85,7 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 	if credential.IsOpaqueToken(content) { // its holder could test guesses at its claims with those of the JWE's header
 		return checkedToken{reason: jose.ReasonMalformed}, nil
 	}
-	return w.verifyAnd(content, func(t *checkedToken) jose.Reason {
-		if e.Header.CheckReplicated(t.claims) != nil {
-			return jose.ReasonMalformed
-		}
-		return jose.ReasonNone
-	})
+	return w.verifyInside(e, content)
 }
 
 // decryptJWE decrypts e with the transit key identified by the kid header. Call it at most once per

@@ -211,7 +211,7 @@ func (w *verifier) explainTime(t *checkedToken) wire.JWTCheck {
 }
 
 func (w *verifier) explainProfile(t *checkedToken) wire.JWTCheck {
-	switch why := t.misfit(w.required.Now); {
+	switch why := t.brokenForeignRule(w.required.Now); {
 	case why != "":
 		return failed(wire.JWTCheckProfile, jose.ReasonWrongType, why)
 	case t.foreign != nil:

@@ -55,7 +55,11 @@ func checkExplanation(t testing.TB, v jwt.Verdict) {
 			first = c.Reason
 		}
 	}
-	if string(first) != v.Reason || len(results) != 11 || len(v.Checks) != 11 {
+	wantChecks := 11
+	if v.Bound {
+		wantChecks++ // the proof
+	}
+	if string(first) != v.Reason || len(results) != wantChecks || len(v.Checks) != wantChecks {
 		t.Errorf("the reason is %q, and the checks are %+v", v.Reason, v.Checks)
 	}
 	if results[wire.JWTCheckSignature] != wire.JWTPassed && slices.ContainsFunc(v.Checks[min(3, len(v.Checks)):], func(c wire.JWTCheck) bool { return c.Result != wire.JWTNotChecked }) {

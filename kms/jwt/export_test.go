@@ -2,8 +2,6 @@ package jwt
 
 import (
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -21,6 +19,7 @@ var (
 	SignatureSize = signatureSize
 	SignedBy      = (*IssuerView).signedBy
 	ConsumeUse    = (*Service).consumeUse
+	MayIntrospect = mayIntrospect
 )
 
 // OverrideFirstVersion changes c.View so that the issuer's key has only its first version, and sets
@@ -47,22 +46,17 @@ func OverrideFirstVersion(c *node.Call, i *IssuerView, s keystate.VersionState) 
 }
 
 // SignPayload signs any payload with the key of the issuer acme.
-func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err error) {
-	err = s.useIssuer(c, node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign}, "acme", func(_ *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		p, err := i.profile("access")
+func (s *Service) SignPayload(c *node.Call, payload []byte) (string, error) {
+	op := node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign}
+	return useIssuer(s, c, op, "acme", ordinaryOnly, func(r issuerCall) (string, error) {
+		m, err := r.issuer.profiles["access"].compiled()
 		if err != nil {
-			return err
-		}
-		m, err := p.compiled()
-		if err != nil {
-			return err
+			return "", err
 		}
 		input := m.header.AppendSigningInput(nil, payload)
-		sig, err := u.SignJOSE(i.signer, jose.Alg(i.Alg), input)
-		token = string(jose.AppendSignature(input, sig))
-		return err
+		sig, err := r.use.SignJOSE(r.issuer.signer, jose.Alg(r.issuer.Alg), input)
+		return string(jose.AppendSignature(input, sig)), err
 	})
-	return token, err
 }
 
 func (i *IssuerView) Signer() *keystate.KeyVersion { return i.signer }

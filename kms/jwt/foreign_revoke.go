@@ -61,7 +61,7 @@ func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
 	case t.foreign.Closed:
 		return checkOpen(t.foreign.Foreign)
 	default:
-		if t, _, err = r.s.signedAbroad(r.ctx, r.keyWait, r.c, t.foreign, text); err != nil {
+		if t, _, err = r.s.checkForeignSignature(r.ctx, r.keyWait, r.c, t.foreign, text); err != nil {
 			return err
 		} else if t.claims == nil {
 			return refuse("its signature matches none of the issuer's current keys; if an older key signed it, " +

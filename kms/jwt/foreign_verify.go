@@ -42,9 +42,19 @@ func viewOfForeign(v *replica.View, f *issuerstate.Foreign) *IssuerView {
 	for _, url := range f.Rules.URLs {
 		others = append(others, v.RevocationKey(url))
 	}
-	return &IssuerView{foreign: &foreignView{f, keys}, issued: keys[0], alsoIssued: others, Issuer: &issuerstate.Issuer{
-		Name: f.Name, UUID: f.UUID, URL: f.Rules.URLs[0], Leeway: f.Rules.Leeway, Marks: keystate.Marks{TTL: issuerstate.MaxForeignTTL},
-	}}
+
+	return &IssuerView{
+		Issuer: &issuerstate.Issuer{
+			Name:   f.Name,
+			UUID:   f.UUID,
+			URL:    f.Rules.URLs[0],
+			Leeway: f.Rules.Leeway,
+			Marks:  keystate.Marks{TTL: issuerstate.MaxForeignTTL},
+		},
+		foreign:    &foreignView{Foreign: f, issued: keys},
+		issued:     keys[0],
+		alsoIssued: others,
+	}
 }
 
 // foreignRevocationKeys returns the key under which foreign issuers store the revocations of each iss.
@@ -71,17 +81,20 @@ func onlyForeign(base *errs.Error, name string) error {
 		"and read its settings at %s%[1]s", name, foreignPath))
 }
 
-// signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if none of
-// its own verifies the token. Errors: errs.IssuerUnavailable, errs.Busy, errs.ClientLeft.
-func (s *Service) signedAbroad(
+// checkForeignSignature is [IssuerView.checkSignature] for a foreign issuer. It waits for the issuer's keys only
+// if no cached key verifies the token. Errors: errs.IssuerUnavailable, errs.Busy, errs.ClientLeft.
+func (s *Service) checkForeignSignature(
 	ctx context.Context, keyWait *keysource.Budget, c *node.Call, f *foreignView, text string,
 ) (t checkedToken, _ jose.Reason, err error) {
 	t = checkedToken{jwt: text, foreign: f}
-	if t.token, err = jose.Parse(text); err != nil {
+	t.token, err = jose.Parse(text)
+	if err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
+
 	keys := s.ForeignKeys.Get(f.Foreign)
-	if err = keys.Err; err == nil {
+	err = keys.Err
+	if err == nil {
 		t.foreignKey, err = keys.Keys.SignerWithin(ctx, keyWait, c.CPU(), t.token)
 	}
 	switch {
@@ -95,7 +108,9 @@ func (s *Service) signedAbroad(
 		return t, "", errs.Errorf(errs.IssuerUnavailable, "can't verify the token because this node cannot fetch "+
 			"the keys of the foreign issuer %s; try again, and check keys_error at %s%[1]s", f.Name, foreignPath)
 	}
-	if t.claims, err = parseForeignClaims(t.token.Payload); err != nil {
+
+	t.claims, err = parseForeignClaims(t.token.Payload)
+	if err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
 	return t, jose.ReasonNone, nil
@@ -116,29 +131,53 @@ func parseForeignClaims(payload []byte) (*jose.Claims, error) {
 	return claims, nil
 }
 
-// signedForeign checks the signature of a foreign token. Of the issuer's values of iss and aud, it then
-// requires one that the token has, or else the first, on which the token fails.
-func (w *verifier) signedForeign(text string) (checkedToken, jose.Reason, error) {
-	t, reason, err := w.s.signedAbroad(context.Background(), w.keyWait, w.c, w.issuer.foreign, text)
-	if t.claims == nil {
+// authenticateForeign checks the signature of a foreign token. A foreign issuer may accept several values of iss and
+// aud, so it also selects the ones that checkClaims will require of this token.
+func (w *verifier) authenticateForeign(text string) (checkedToken, jose.Reason, error) {
+	t, reason, err := w.s.checkForeignSignature(context.Background(), w.keyWait, w.c, w.issuer.foreign, text)
+	if err != nil || reason != jose.ReasonNone {
 		return t, reason, err
 	}
 	t.foreignKeyBad = w.c.View.KeyCompromised(t.foreignKey)
+
 	rules := &t.foreign.Rules
-	w.required.Issuer = rules.URLs[max(0, slices.Index(rules.URLs, t.claims.Issuer))]
 	if rules.AudienceClaim != "" {
-		t.claims.Audience = nil
-		for _, v := range claimvalue.Elements(t.find(claimvalue.Pointer(rules.AudienceClaim))) {
-			if text, ok := claimvalue.String(v); ok {
-				t.claims.Audience = append(t.claims.Audience, text)
-			}
+		t.claims.Audience = t.stringsAt(claimvalue.Pointer(rules.AudienceClaim))
+	}
+
+	w.required.Issuer = requiredIssuer(rules, t.claims)
+	w.required.Audience = requiredAudience(rules, t.claims, w.audience)
+	return t, jose.ReasonNone, nil
+}
+
+// requiredIssuer returns the token's iss if the rules accept it, and otherwise a value that the token fails to match.
+func requiredIssuer(rules *issuerstate.ForeignRules, claims *jose.Claims) string {
+	if slices.Contains(rules.URLs, claims.Issuer) {
+		return claims.Issuer
+	}
+	return rules.URLs[0]
+}
+
+// requiredAudience returns a value that is in the token's aud only if the token has both one of the foreign issuer's
+// audiences and the requested audience, if any. A request can therefore narrow the rules, but never widen them.
+func requiredAudience(rules *issuerstate.ForeignRules, claims *jose.Claims, requested string) string {
+	for _, accepted := range rules.Audiences {
+		if slices.Contains(claims.Audience, accepted) {
+			return cmp.Or(requested, accepted)
 		}
 	}
-	w.required.Audience = rules.Audiences[0]
-	if at := slices.IndexFunc(rules.Audiences, func(aud string) bool { return slices.Contains(t.claims.Audience, aud) }); at >= 0 {
-		w.required.Audience = cmp.Or(w.audience, rules.Audiences[at])
+	return rules.Audiences[0]
+}
+
+// stringsAt returns the strings in the claim at a JSON pointer, which may be one string or an array.
+func (t *checkedToken) stringsAt(pointer string) []string {
+	var all []string
+	for _, element := range claimvalue.Elements(t.find(pointer)) {
+		if text, ok := claimvalue.String(element); ok {
+			all = append(all, text)
+		}
 	}
-	return t, reason, err
+	return all
 }
 
 // find returns the token's claim at a JSON pointer, or nil.
@@ -163,48 +202,66 @@ func (t *checkedToken) noAudienceHint() string {
 		"name it in the foreign issuer's audience_claim"
 }
 
-// misfit says which of its issuer's rules a foreign token breaks, or returns "". They take the place of a
-// profile's. now is in Unix seconds.
-func (t *checkedToken) misfit(now int64) string {
+// brokenForeignRule says which of its issuer's rules a foreign token breaks, or returns "". now is in Unix seconds.
+// The limits on the lifetime and on names ensure that a token can be revoked, and stays revoked (invariant 11).
+func (t *checkedToken) brokenForeignRule(now int64) string {
 	if t.foreign == nil {
 		return ""
 	}
-	rules, claims := &t.foreign.Rules, t.claims
+	rules := &t.foreign.Rules
+	claims := t.claims
+
 	for _, rule := range rules.Claims {
-		claim := t.find(rule.Pointer)
-		if claim == nil {
-			if why := claimvalue.WhyAbsent(rule.Pointer, t.find); why != "" {
-				return "the token lacks the claim " + rule.Pointer + ": " + why
-			}
-		}
-		if !slices.ContainsFunc(claimvalue.Elements(claim), func(v jsontext.Value) bool {
-			text, ok := claimvalue.Scalar(v)
-			return ok && slices.Contains(rule.Values, text)
-		}) {
-			return "the token's claim " + rule.Pointer + " is missing or has none of the foreign issuer's values: it may be an ID token"
+		if why := t.brokenClaimRule(rule); why != "" {
+			return why
 		}
 	}
+
 	begins := cmp.Or(claims.NotBefore.Unix(), now+rules.Leeway)
 	if claims.IssuedAt.Set() {
 		begins = claims.IssuedAt.Unix()
 	}
-	switch {
-	case claims.Expires.Unix()-begins > rules.MaxTTL:
+	if claims.Expires.Unix()-begins > rules.MaxTTL {
 		return "the token's lifetime is longer than the foreign issuer's max_ttl"
-	case claims.KeyThumbprint() == "" && t.hasConfirmation():
+	}
+
+	if claims.KeyThumbprint() == "" && t.hasConfirmation() {
 		return "the token's cnf binds it to something other than a DPoP key, such as a certificate, " +
 			"which Signet cannot check"
-	case max(len(claims.JTI), len(rules.Prefix)+len(claims.Subject)) > MaxRevokedName:
-		return fmt.Sprintf("the token's jti or subject is longer than %d bytes, so it could not be revoked", MaxRevokedName)
+	}
+
+	longestName := max(len(claims.JTI), len(rules.Prefix)+len(claims.Subject))
+	if longestName > MaxRevokedName {
+		return fmt.Sprintf("the token's jti or subject is longer than %d bytes, so it could not be revoked",
+			MaxRevokedName)
 	}
 	return ""
+}
+
+// brokenClaimRule returns "" if the token's claim has one of the rule's values, and otherwise says what is wrong.
+func (t *checkedToken) brokenClaimRule(rule issuerstate.ClaimRule) string {
+	claim := t.find(rule.Pointer)
+	for _, element := range claimvalue.Elements(claim) {
+		text, ok := claimvalue.Scalar(element)
+		if ok && slices.Contains(rule.Values, text) {
+			return ""
+		}
+	}
+
+	if claim == nil {
+		if why := claimvalue.WhyAbsent(rule.Pointer, t.find); why != "" {
+			return "the token lacks the claim " + rule.Pointer + ": " + why
+		}
+	}
+	return "the token's claim " + rule.Pointer +
+		" is missing or has none of the foreign issuer's values: it may be an ID token"
 }
 
 // hasConfirmation reports whether the token has a cnf claim (RFC 7800), which binds a foreign token to a key.
 func (t *checkedToken) hasConfirmation() bool { return claimvalue.Find(t.claims.Raw, "/cnf") != nil }
 
-// local returns the name that a token's sub or client_id has here.
-func (t *checkedToken) local(name string) string {
+// withPrefix adds a foreign issuer's prefix to a sub or client_id. It returns the names in other tokens unchanged.
+func (t *checkedToken) withPrefix(name string) string {
 	if t.foreign == nil || name == "" {
 		return name
 	}

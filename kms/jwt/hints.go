@@ -73,7 +73,7 @@ func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
 	case t.reason == jose.ReasonWrongType && t.isIDToken():
 		warning = idTokenHint
 	case t.reason == jose.ReasonWrongType && w.typeMatches(t.token.Header.Typ):
-		warning = t.misfit(w.required.Now)
+		warning = t.brokenForeignRule(w.required.Now)
 	case t.reason == jose.ReasonWrongType && !w.typeMatches(t.token.Header.Typ) && w.typeMatches(profile.DefaultType):
 		warning = "an access token (typ at+jwt) is required, and this is another kind of token, such as an ID token"
 	}

@@ -9,8 +9,6 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
-	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -54,62 +52,82 @@ const AudienceMetadata = "introspect_audience"
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.PermissionDenied, f.Err.
 func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error) {
-	response := []byte(`{"active":false}`)
-	err := s.useIssuer(c, node.Operation{Name: "jwt/introspect", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		if err := f.check(); err != nil {
-			return err
+	op := node.Operation{Name: "jwt/introspect", Need: policy.Update, Action: pass.Verify}
+	return useIssuer(s, c, op, issuer, ordinaryOnly, f.introspect)
+}
+
+func (f *Form) introspect(r issuerCall) ([]byte, error) {
+	if err := f.check(); err != nil {
+		return nil, err
+	}
+	if f.Unwrap {
+		if err := requireUnwrap(r.c, r.issuer.Name); err != nil {
+			return nil, err
 		}
-		if f.Unwrap {
-			if err := requireUnwrap(c, issuer); err != nil {
-				return err
-			}
-			response = nil
-		} else if credential.IsGrantToken(f.Token) {
-			if own := s.introspectRefreshToken(c, a, i, &f); own != nil {
-				response = own
-				return nil
-			}
+	}
+
+	if !f.Unwrap && credential.IsGrantToken(f.Token) {
+		response := r.s.introspectRefreshToken(r.c, r.a, r.issuer, f)
+		if response != nil {
+			return response, nil
 		}
-		w, err := s.newVerifier(c, i, u, &VerifyOptions{Audience: f.Audience, AllowBound: !f.Unwrap})
-		if err != nil {
-			return err
-		}
-		t, err := w.verify(f.Token)
-		if err != nil {
-			return err
-		}
-		if t.reason == jose.ReasonNone && !mayIntrospect(c, t.claims) {
-			t.reason = jose.ReasonWrongAudience
-			// Skip the usual recheck of the token before the response is sent. An error from that
-			// recheck would reveal that the token was active.
-			w.active, c.Accepted = nil, nil
-		}
-		if w.record(a, f.Token, &t); t.reason != jose.ReasonNone {
-			if what := DescribeNonJWT(f.Token); what != "" { // unlike the reason, this tells nothing about the state
-				c.Warn(what)
-			}
-			return nil
-		}
-		requireAudience(c, t.claims)
-		switch {
-		case f.Unwrap:
-			response = []byte(t.unwrap(a))
-		case t.opaque && i.isHolder(c, t.claims):
-			c.Warn("a client can't see the claims of its own opaque token unless its application has " +
-				"the metadata key " + AudienceMetadata)
-			response = encodeDocument(&wire.Introspection{Active: true, TokenType: tokenType(t.claims), ClientID: t.claims.ClientID, Scope: t.claims.Scope, Expires: t.claims.Expires.Unix()})
-		default:
-			response = introspection(t.claims)
-		}
-		return nil
-	})
+	}
+
+	w, err := r.newVerifier(&VerifyOptions{Audience: f.Audience, AllowBound: !f.Unwrap})
 	if err != nil {
 		return nil, err
 	}
-	return response, nil
+	t, err := w.verify(f.Token)
+	if err != nil {
+		return nil, err
+	}
+	if t.reason == jose.ReasonNone && !mayIntrospect(r.c, t.claims) {
+		t.reason = jose.ReasonWrongAudience
+		w.forgetActive()
+	}
+	w.record(r.a, f.Token, &t)
+
+	if t.reason != jose.ReasonNone {
+		return f.inactiveResponse(r.c), nil
+	}
+	requireAudience(r.c, t.claims)
+	return f.activeResponse(r, &t), nil
 }
 
-// isHolder reports whether the caller is the OAuth client that a token was issued to, and no resource server.
+// inactiveResponse is the same for every reason. Its warning depends only on the request, and not on the state.
+func (f *Form) inactiveResponse(c *node.Call) []byte {
+	if what := DescribeNonJWT(f.Token); what != "" {
+		c.Warn(what)
+	}
+	if f.Unwrap {
+		return nil
+	}
+	return []byte(`{"active":false}`)
+}
+
+// activeResponse returns as much of an active token as the caller may see.
+func (f *Form) activeResponse(r issuerCall, t *checkedToken) []byte {
+	if f.Unwrap {
+		return []byte(t.unwrap(r.a))
+	}
+
+	hideClaims := t.opaque && r.issuer.isHolder(r.c, t.claims)
+	if !hideClaims {
+		return introspection(t.claims)
+	}
+
+	r.c.Warn("a client can't see the claims of its own opaque token unless its application has " +
+		"the metadata key " + AudienceMetadata)
+	return encodeDocument(&wire.Introspection{
+		Active:    true,
+		TokenType: tokenType(t.claims),
+		ClientID:  t.claims.ClientID,
+		Scope:     t.claims.Scope,
+		Expires:   t.claims.Expires.Unix(),
+	})
+}
+
+// isHolder reports whether the caller is the OAuth client that a token was issued to, and not a resource server.
 func (i *IssuerView) isHolder(c *node.Call, claims *jose.Claims) bool {
 	a := c.View.Application(c.Caller.Application)
 	if a == nil || claims.ClientID != a.Name || c.View.Grants.Client(i.Name, a.Name) == nil {
@@ -138,9 +156,10 @@ func mayIntrospect(c *node.Call, claims *jose.Claims) bool {
 }
 
 // requireAudience repeats the mayIntrospect check just before the response is sent, and withholds
-// the response if the check fails.
+// the response if the check fails (invariant 7).
 func requireAudience(c *node.Call, claims *jose.Claims) {
-	if c.Caller.Application == "" && c.Login == nil { // mayIntrospect restricts only applications, and this caller's token can never belong to one
+	// mayIntrospect restricts only applications, and a token without one never gets one.
+	if c.Caller.Application == "" && c.Login == nil {
 		return
 	}
 	c.Require(func(now *node.Call) error {
@@ -159,10 +178,14 @@ func requireAudience(c *node.Call, claims *jose.Claims) {
 // token that was signed outside Signet may use another form.
 func introspection(claims *jose.Claims) []byte {
 	const own = `{"active":true,"token_type":`
-	out := append(append(make([]byte, 0, len(own)+len(claims.Raw)+len(claims.Scope)+24), own...), quoted(tokenType(claims))...)
+	out := make([]byte, 0, len(own)+len(claims.Raw)+len(claims.Scope)+24)
+	out = append(out, own...)
+	out = append(out, quoted(tokenType(claims))...)
 	if claims.Scope != "" {
-		out = append(append(out, `,"scope":`...), quoted(claims.Scope)...)
+		out = append(out, `,"scope":`...)
+		out = append(out, quoted(claims.Scope)...)
 	}
+
 	for name, value := range claims.Members() {
 		switch string(name) {
 		case "active", "token_type", "scope":
@@ -174,7 +197,11 @@ func introspection(claims *jose.Claims) []byte {
 		case "iat":
 			value = strconv.AppendInt(nil, claims.IssuedAt.Unix(), 10)
 		}
-		out = append(append(append(append(out, ','), quoted(string(name))...), ':'), value...)
+
+		out = append(out, ',')
+		out = append(out, quoted(string(name))...)
+		out = append(out, ':')
+		out = append(out, value...)
 	}
 	return append(out, '}')
 }

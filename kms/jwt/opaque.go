@@ -50,7 +50,9 @@ func (i *IssuerView) openOpaque(text string) (string, jose.Reason, error) {
 	if err != nil {
 		return "", jose.ReasonNone, err
 	}
-	switch text, err = key.Open(text); {
+
+	text, err = key.Open(text)
+	switch {
 	case errors.Is(err, credential.ErrOpaqueForm):
 		return "", jose.ReasonMalformed, nil
 	case err != nil:
@@ -60,12 +62,14 @@ func (i *IssuerView) openOpaque(text string) (string, jose.Reason, error) {
 }
 
 // requireUnwrap checks that the caller may get the JWT of the issuer's tokens, now and again just before the
-// response is sent. Error: errs.PermissionDenied.
+// response is sent (invariants 2 and 7). Error: errs.PermissionDenied.
 func requireUnwrap(c *node.Call, issuer string) error {
 	path := "jwt/unwrap/" + issuer
 	check := func(now *node.Call) error {
-		if _, unmet := now.Caller.UnmetWrapping(path, policy.Update, c.WrapTTL); unmet || !now.Caller.Allow(path, policy.Update) {
-			return errs.Errorf(errs.PermissionDenied, "permission denied: getting a token's JWT needs update on %s, without response wrapping", path)
+		_, needsWrapping := now.Caller.UnmetWrapping(path, policy.Update, c.WrapTTL)
+		if needsWrapping || !now.Caller.Allow(path, policy.Update) {
+			return errs.Errorf(errs.PermissionDenied,
+				"permission denied: getting a token's JWT needs update on %s, without response wrapping", path)
 		}
 		return nil
 	}

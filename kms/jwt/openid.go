@@ -180,7 +180,7 @@ func (w *Minter) MintIDToken(a *gate.Admission, nonce string) ([]byte, error) {
 		return nil, err
 	}
 	a.Note("id_token_jti", jti)
-	a.Record.Hashes = []audit.ItemHash{{JTI: jti, KeyVersion: v.Number, Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token)}}
+	a.Record.Hashes = []audit.ItemHash{{JTI: jti, KeyVersion: v.Number, Output: w.s.hashOfToken(w.issuer, token)}}
 	return token, nil
 }
 

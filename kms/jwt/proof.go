@@ -72,18 +72,10 @@ func (s *Service) UseProof(c *node.Call, p *Proof) error {
 	return nil
 }
 
-// checkHolder checks that an active token was presented by its holder (RFC 9449, section 7). thumbprint
-// names the key that the token is bound to, or is "". p is nil if the token came as Bearer.
-// Errors: those of [Proof.Check] and [Service.UseProof].
-func (s *Service) checkHolder(c *node.Call, thumbprint string, p *Proof) error {
-	if err := matchHolder(c, thumbprint, p); err != nil || p == nil {
-		return err
-	}
-	return s.UseProof(c, p)
-}
-
-// matchHolder is checkHolder without the use of the proof.
-func matchHolder(c *node.Call, thumbprint string, p *Proof) error {
+// checkHolder decides whether a token was presented as its binding requires. thumbprint names the key that the token
+// is bound to, or is "". p is nil if the token came with the Bearer scheme. The caller must then call
+// [Service.UseProof] to prevent a replay. Errors: those of [Proof.Check].
+func checkHolder(c *node.Call, thumbprint string, p *Proof) error {
 	switch {
 	case thumbprint == "" && p == nil:
 		return nil
@@ -110,22 +102,29 @@ func boundKey(claims *jose.Claims) string {
 	return claims.KeyThumbprint()
 }
 
-// checkProof gives bad_proof unless the token was presented as its binding requires, and keeps the cause in
-// t.proofError. It runs after all checks but that of the scope: only a valid token may use the memory of
-// proofs, and only its holder may learn which scope it lacks. Error: errs.Busy.
+// checkProof gives bad_proof unless the token's holder presented it (RFC 9449, section 7), and keeps the cause in
+// t.proofError. It runs late, so that only valid tokens can fill the replay cache, but before the scope check, so that
+// only the holder learns which scope is missing. Error: errs.Busy.
 func (w *verifier) checkProof(t *checkedToken) (jose.Reason, error) {
 	if w.allowBound {
 		return jose.ReasonNone, nil
 	}
-	err := w.s.checkHolder(w.c, t.boundKey(), w.proof)
-	if errors.Is(err, errs.InvalidDPoPProof) || errors.Is(err, errs.UseDPoPNonce) {
+
+	err := checkHolder(w.c, t.boundKey(), w.proof)
+	if err == nil && w.proof != nil {
+		err = w.s.UseProof(w.c, w.proof)
+	}
+
+	switch {
+	case errors.Is(err, errs.InvalidDPoPProof), errors.Is(err, errs.UseDPoPNonce):
 		t.proofError = err
 		return jose.ReasonBadProof, nil
-	}
-	if err == nil && w.proof != nil {
+	case err != nil:
+		return "", err
+	case w.proof != nil:
 		return w.recheckValidity(t), nil
 	}
-	return jose.ReasonNone, err
+	return jose.ReasonNone, nil
 }
 
 // recheckValidity rejects a token that expired while its proof was waiting for CPU time.
@@ -142,4 +141,5 @@ func tokenType(claims *jose.Claims) string {
 	return wire.TokenTypeBearer
 }
 
-const boundHint = "the token is bound to a key (DPoP): let jwt/authorize check the request's proof, or check it yourself and send allow_bound"
+const boundHint = "the token is bound to a key (DPoP): let jwt/authorize check the request's proof, " +
+	"or check it yourself and send allow_bound"

@@ -21,16 +21,19 @@ func (i *IssuerView) entryOf(claims *jose.Claims) revocation.ID {
 	return key.Payload(claims.Raw)
 }
 
-// revoked checks whether a correctly signed token is used up or revoked. A token can be revoked
-// individually, by subject or by application. All lookups use this node's copy of the state.
+// revoked decides whether a correctly signed token is revoked or used up. A token can be revoked individually, by
+// subject, or by application. This node's state is enough, because a revocation returns only after every node has
+// applied it or lost its lease (invariant 6).
 func (i *IssuerView) revoked(c *node.Call, claims *jose.Claims) jose.Reason {
-	if claims.ClientID != "" && i.foreign == nil {
-		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
-			return jose.ReasonRevoked // an application's tokens count as revoked while it is blocked
-		}
+	if i.applicationBlocked(c.View, claims.ClientID) {
+		return jose.ReasonRevoked
 	}
+
 	found := i.revocationStatus(c.View, &revocation.Claims{
-		JTI: claims.JTI, Payload: claims.Raw, Subject: claims.Subject, Application: claims.ClientID,
+		JTI:         claims.JTI,
+		Payload:     claims.Raw,
+		Subject:     claims.Subject,
+		Application: claims.ClientID,
 	})
 	switch {
 	case found.Revoked:
@@ -43,22 +46,40 @@ func (i *IssuerView) revoked(c *node.Call, claims *jose.Claims) jose.Reason {
 	return jose.ReasonNone
 }
 
+// applicationBlocked reports whether a token's client_id names a blocked application. The clients of a foreign issuer
+// aren't Signet's applications.
+func (i *IssuerView) applicationBlocked(v *replica.View, clientID string) bool {
+	if clientID == "" || i.foreign != nil {
+		return false
+	}
+	app := v.Application(clientID)
+	return app != nil && app.Blocked != 0
+}
+
 // issuedBefore reports whether a token predates a revoked-before time, given in Unix seconds. A
 // time of 0 revokes nothing. A token without iat predates any nonzero time.
 func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
-	return revokedBefore != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore)
+	if revokedBefore == 0 {
+		return false
+	}
+	return !claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore
 }
 
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens, including those that an
 // earlier issuer with the same iss stored.
 func (i *IssuerView) revocationStatus(v *replica.View, claims *revocation.Claims) revocation.Status {
 	found := v.RevocationStatus(&i.issued, claims)
-	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
+
+	// An imported key may have signed tokens for an application that was deleted before this issuer was created.
+	if len(i.imported) != 0 {
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
 	}
+
 	for n := range i.alsoIssued {
-		one := v.RevocationStatus(&i.alsoIssued[n], claims)
-		found = revocation.Status{Revoked: found.Revoked || one.Revoked, Spent: found.Spent || one.Spent, RevokedBefore: max(found.RevokedBefore, one.RevokedBefore)}
+		other := v.RevocationStatus(&i.alsoIssued[n], claims)
+		found.Revoked = found.Revoked || other.Revoked
+		found.Spent = found.Spent || other.Spent
+		found.RevokedBefore = max(found.RevokedBefore, other.RevokedBefore)
 	}
 	return found
 }

@@ -126,7 +126,7 @@ func (r *revoker) command(ctx context.Context, a *gate.Admission, issuer string)
 	var u *keyring.Use
 	if r.c.View.Foreign(issuer) == nil {
 		var err error
-		if _, u, err = r.s.openIssuer(r.c, a, issuer, pass.Verify); err != nil {
+		if _, u, err = r.s.openIssuer(r.c, a, issuer, ordinaryOnly, pass.Verify); err != nil {
 			return nil, err
 		}
 		defer u.Close()
@@ -171,7 +171,7 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 		f := &r.found[n]
 		*f = revokeItem{}
 		if err := f.find(r, u, &r.items[n]); err != nil {
-			if err = translate.Error(err); !r.batch || !ofOneItem(err) {
+			if err = translate.Error(err); !r.batch || !affectsOneItem(err) {
 				return err
 			}
 			*f = revokeItem{out: RevokeResult{Err: err}}

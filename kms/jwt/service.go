@@ -52,26 +52,49 @@ func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 	return s
 }
 
-// useIssuer runs a read-only operation with an issuer's key. It opens the key for op.Action and
-// passes the opened key to the callback. The caller is authorized before anything about the issuer
-// is revealed. A foreign issuer has no key, and only the operations that check its tokens.
-func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do func(a *gate.Admission, i *IssuerView, u *keyring.Use) error) error {
+// issuerKinds says which kinds of issuer an operation supports.
+type issuerKinds int
+
+const (
+	ordinaryOnly issuerKinds = iota
+	ordinaryOrOutbound
+	ordinaryOrForeign
+)
+
+// issuerCall is a request that has passed the policy check, together with its issuer.
+type issuerCall struct {
+	s      *Service
+	c      *node.Call
+	a      *gate.Admission
+	issuer *IssuerView
+	use    *keyring.Use // the issuer's open key; nil for a foreign issuer, which has none
+}
+
+// useIssuer runs a read-only operation with an issuer's key, which it opens for op.Action. The caller is authorized
+// before anything about the issuer is revealed (invariant 2). The result of run is returned only after the request
+// has been audited and confirmed.
+func useIssuer[T any](
+	s *Service, c *node.Call, op node.Operation, name string, kinds issuerKinds, run func(issuerCall) (T, error),
+) (T, error) {
 	op.FindKey = func() string { return issuerKeyID(c, name) }
-	return s.node.Read(c, op, func(a *gate.Admission) error {
-		if f := c.View.Foreign(name); f != nil && (op.Name == "jwt/verify" || op.Name == "jwt/authorize") {
-			a.Record.Issuer = name
-			if err := checkOpen(f); err != nil {
-				return err
-			}
-			return do(a, viewOfForeign(c.View, f), nil)
-		}
-		i, u, err := s.openIssuer(c, a, name, op.Action)
+
+	var result, none T
+	err := s.node.Read(c, op, func(a *gate.Admission) error {
+		i, use, err := s.openIssuer(c, a, name, kinds, op.Action)
 		if err != nil {
 			return err
 		}
-		defer u.Close()
-		return do(a, i, u)
+		if use != nil {
+			defer use.Close()
+		}
+
+		result, err = run(issuerCall{s: s, c: c, a: a, issuer: i, use: use})
+		return err
 	})
+	if err != nil {
+		return none, err
+	}
+	return result, nil
 }
 
 // issuerKeyID returns the ID of an issuer's key for node.Operation.FindKey, or "" if there is none.
@@ -83,22 +106,42 @@ func issuerKeyID(c *node.Call, name string) string {
 	return i.key.ID()
 }
 
-// openIssuer finds an issuer and opens its key with the admission's Pass. The caller must close the key.
-func (s *Service) openIssuer(c *node.Call, a *gate.Admission, name string, action pass.Action) (*IssuerView, *keyring.Use, error) {
+// openIssuer finds an issuer and opens its key with the admission's Pass. The caller must close the key, which is nil
+// for a foreign issuer.
+func (s *Service) openIssuer(
+	c *node.Call, a *gate.Admission, name string, kinds issuerKinds, action pass.Action,
+) (*IssuerView, *keyring.Use, error) {
 	a.Record.Issuer = name
-	find := FindIssuer
-	if op := a.Record.Operation; op == "jwt/sign" || op == OperationStatus { // all that an outbound issuer does with tokens
-		find = findAnyIssuer
-	}
-	i, err := find(c.View, name)
+
+	i, err := findIssuerOfKind(c.View, name, kinds)
 	switch {
 	case err != nil:
 		return nil, nil, err
+	case i.foreign != nil:
+		return i, nil, nil
 	case i.key == nil:
 		return nil, nil, fmt.Errorf("the issuer %s has no key", name)
 	}
-	u, err := s.node.OpenKey(c, a.Pass(), action, i.key.ID())
-	return i, u, err
+
+	use, err := s.node.OpenKey(c, a.Pass(), action, i.key.ID())
+	return i, use, err
+}
+
+// findIssuerOfKind returns the named issuer, provided that it is usable and of one of the given kinds.
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest.
+func findIssuerOfKind(v *replica.View, name string, kinds issuerKinds) (*IssuerView, error) {
+	if kinds == ordinaryOrOutbound {
+		return findAnyIssuer(v, name)
+	}
+
+	foreign := v.Foreign(name)
+	if foreign == nil || kinds != ordinaryOrForeign {
+		return FindIssuer(v, name)
+	}
+	if err := checkOpen(foreign); err != nil {
+		return nil, err
+	}
+	return viewOfForeign(v, foreign), nil
 }
 
 func checkBatch(items int, batch bool) error {

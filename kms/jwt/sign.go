@@ -44,76 +44,151 @@ type SignResult struct {
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.NoSigningKey,
 // errs.ClaimNotAllowed, errs.BadRequest; errors from [transit.Service.Encrypt] if the profile
 // encrypts with a transit key.
-func (s *Service) Sign(c *node.Call, issuer, profileName string, reqs []SignRequest, context map[string]string, batch bool) ([]SignResult, error) {
-	out := make([]SignResult, len(reqs))
-	err := s.node.Read(c, SignOperation(c, "jwt/sign", issuer, func() string { return profileName }), func(a *gate.Admission) error {
-		_, signer, err := s.OpenSigner(c, a, issuer)
-		if err != nil {
-			return err
-		}
-		defer signer.Close()
-		a.Record.Profile = profileName
-		if err := checkBatch(len(reqs), batch); err != nil {
-			return err
-		}
-		if err := NoteContext(a, context); err != nil {
-			return err
-		}
-		w, err := signer.ForCaller(a, profileName)
-		if err != nil {
-			return err
-		}
-		if !w.rules.ListsScopes() && slices.ContainsFunc(reqs, func(r SignRequest) bool { return r.ScopeList != nil }) {
-			return errs.Errorf(errs.BadRequest, "'scope' must be text, with spaces between the scopes; a list needs an outbound issuer, and a profile whose scope_format is list")
-		}
-		if batch {
-			return w.batch(c, a, reqs, out)
-		}
-		audited, err := w.mint(&reqs[0], &out[0])
-		a.Record.JTI, a.Record.Claims, a.Record.Input, a.Record.Output = audited.JTI, audited.Claims, audited.Input, audited.Output
-		return RefuseClaim(a, err)
+func (s *Service) Sign(
+	c *node.Call, issuer, profileName string, reqs []SignRequest, context map[string]string, batch bool,
+) ([]SignResult, error) {
+	op := SignOperation(c, "jwt/sign", issuer, func() string { return profileName })
+	return useIssuer(s, c, op, issuer, ordinaryOrOutbound, func(r issuerCall) ([]SignResult, error) {
+		return r.sign(profileName, reqs, context, batch)
 	})
+}
+
+// sign validates a request to jwt/sign and issues its tokens.
+func (r issuerCall) sign(
+	profileName string, reqs []SignRequest, context map[string]string, batch bool,
+) ([]SignResult, error) {
+	r.a.Record.Profile = profileName
+	if err := checkBatch(len(reqs), batch); err != nil {
+		return nil, err
+	}
+	if err := NoteContext(r.a, context); err != nil {
+		return nil, err
+	}
+
+	signer := Signer{s: r.s, call: r.c, issuer: r.issuer, use: r.use}
+	defer signer.closeEncrypters()
+
+	w, err := signer.ForCaller(r.a, profileName)
 	if err != nil {
 		return nil, err
 	}
-	return out, nil
+	if err := checkScopeFormat(w.rules, reqs); err != nil {
+		return nil, err
+	}
+	if batch {
+		return w.issueBatch(r.a, reqs)
+	}
+
+	token, err := w.issue(&reqs[0])
+	if err != nil {
+		return nil, RefuseClaim(r.a, err)
+	}
+	token.record(r.a)
+	return []SignResult{token.SignResult}, nil
 }
 
-// fractionalDuration returns whichever of NotBefore and TTL is not a whole number of seconds.
-func (r *SignRequest) fractionalDuration() time.Duration {
-	if r.NotBefore%time.Second != 0 {
-		return r.NotBefore
+// checkScopeFormat rejects a list of scopes unless the profile's tokens have one.
+func checkScopeFormat(rules *profile.Rules, reqs []SignRequest) error {
+	hasList := slices.ContainsFunc(reqs, func(r SignRequest) bool { return r.ScopeList != nil })
+	if hasList && !rules.ListsScopes() {
+		return errs.Errorf(errs.BadRequest, "'scope' must be text, with spaces between the scopes; "+
+			"a list needs an outbound issuer, and a profile whose scope_format is list")
 	}
-	return *r.TTL
+	return nil
 }
 
-// mint issues one token, stores it in *out and returns its audit entry.
-func (w *Minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error) {
-	q := profile.Request{Audience: req.Audience, Scope: req.Scope, ScopeList: req.ScopeList, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
-	if req.Subject != nil {
-		q.Subject, q.HasSubject = *req.Subject, true
-	}
-	if req.TTL != nil {
-		if q.TTL = int64(*req.TTL / time.Second); q.TTL == 0 {
-			q.TTL = -1 // q.TTL == 0 would select the default, so pass -1 to have an explicit zero rejected
+// issueBatch issues the tokens in order. A rejected item gets its own error, but a failure of the node fails the
+// whole batch.
+func (w *Minter) issueBatch(a *gate.Admission, reqs []SignRequest) ([]SignResult, error) {
+	c := w.call
+	defer c.ReleaseCPU()
+
+	a.Record.Items = len(reqs)
+	results := make([]SignResult, len(reqs))
+	audited := make([]audit.ItemHash, len(reqs))
+
+	for n := range reqs {
+		if err := c.NextItem(a, n); err != nil {
+			recordItems(c, a, audited[:n])
+			return nil, err
 		}
+
+		token, err := w.issue(&reqs[n])
+		err = translate.Error(err)
+		switch {
+		case err == nil:
+			results[n] = token.SignResult
+			audited[n] = token.audited
+		case translate.Outcome(err) == audit.OutcomeRefused:
+			results[n].Err = err
+			audited[n].Code = errs.Code(err)
+			c.NoteItemError(err)
+		default:
+			return nil, err
+		}
+		audited[n].Index = n
 	}
-	if req.NotBefore%time.Second != 0 || req.TTL != nil && *req.TTL%time.Second != 0 {
-		return audit.ItemHash{}, errs.Errorf(errs.BadRequest, "ttl and nbf must be whole seconds, not %s", req.fractionalDuration())
+
+	recordItems(c, a, audited)
+	return results, nil
+}
+
+// issue dates one requested token, has the profile build its claims, and signs them.
+func (w *Minter) issue(req *SignRequest) (signedToken, error) {
+	q, err := req.profileRequest()
+	if err != nil {
+		return signedToken{}, err
 	}
 	at, err := w.IssueAt(q.Subject)
 	if err != nil {
-		return audit.ItemHash{}, err
+		return signedToken{}, err
 	}
-	issued, err := w.build(&q, at)
+
+	claims, err := w.build(&q, at)
 	if err != nil {
-		return audit.ItemHash{}, notAllowed(err, req)
+		return signedToken{}, notAllowed(err, req)
 	}
+
 	WarnOfSubject(w.call, q.Subject)
-	if len(w.rules.Audiences()) == 0 && slices.ContainsFunc(q.Audience, profile.HasHiddenText) {
+	allowsAnyAudience := len(w.rules.Audiences()) == 0
+	if allowsAnyAudience && slices.ContainsFunc(q.Audience, profile.HasHiddenText) {
 		w.call.Warn("'aud' has white space around it or an invisible character in it, and verifiers compare it exactly")
 	}
-	return w.sign(issued, out)
+
+	return w.sign(claims)
+}
+
+// profileRequest converts r to the form that a profile checks. Error: errs.BadRequest.
+func (r *SignRequest) profileRequest() (profile.Request, error) {
+	q := profile.Request{
+		Audience:  r.Audience,
+		Scope:     r.Scope,
+		ScopeList: r.ScopeList,
+		Claims:    r.Claims,
+	}
+	if r.Subject != nil {
+		q.Subject = *r.Subject
+		q.HasSubject = true
+	}
+
+	var err error
+	q.NotBefore, err = wholeSeconds(r.NotBefore)
+	if err != nil || r.TTL == nil {
+		return q, err
+	}
+
+	q.TTL, err = wholeSeconds(*r.TTL)
+	if q.TTL == 0 {
+		q.TTL = -1 // zero would select the default, but the profile must reject an explicit zero
+	}
+	return q, err
+}
+
+func wholeSeconds(d time.Duration) (int64, error) {
+	if d%time.Second != 0 {
+		return 0, errs.Errorf(errs.BadRequest, "ttl and nbf must be whole seconds, not %s", d)
+	}
+	return int64(d / time.Second), nil
 }
 
 // notAllowed converts a profile violation to errs.ClaimNotAllowed. The message names the claim, and
@@ -140,7 +215,8 @@ func notAllowed(err error, req *SignRequest) error {
 // in full, unless it looks like a secret or could hold one in its user info, query or fragment. All
 // other values go through [stateerr.Quote], which hides long text.
 func QuoteTarget(value string) string {
-	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
+	isShortURL := len(value) <= 128 && strings.Contains(value, "://")
+	if !isShortURL || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
 		return stateerr.Quote(value)
 	}
 	return strconv.QuoteToASCII(value)
@@ -169,30 +245,4 @@ func RefuseClaim(a *gate.Admission, err error) error {
 		a.Note("claim", refused.Claim)
 	}
 	return err
-}
-
-// batch issues the tokens in order. Each item gets its own error.
-func (w *Minter) batch(c *node.Call, a *gate.Admission, reqs []SignRequest, out []SignResult) error {
-	a.Record.Items = len(reqs)
-	audited := make([]audit.ItemHash, len(reqs))
-	defer c.ReleaseCPU()
-	var stopped error
-	for n := range reqs {
-		if stopped = c.NextItem(a, n); stopped != nil {
-			audited = audited[:n]
-			break
-		}
-		var err error
-		audited[n], err = w.mint(&reqs[n], &out[n])
-		if err = translate.Error(err); err != nil {
-			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // the node itself failed, so abort the whole batch
-			}
-			out[n], audited[n] = SignResult{Err: err}, audit.ItemHash{Code: errs.Code(err)}
-			c.NoteItemError(err)
-		}
-		audited[n].Index = n
-	}
-	recordItems(c, a, audited)
-	return stopped
 }

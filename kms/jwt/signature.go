@@ -11,7 +11,7 @@ import (
 // valid.
 type checkedToken struct {
 	token   *jose.Token
-	version *keystate.KeyVersion // key version named by the token's kid; without a kid, the one that verifies its signature; may be nil
+	version *keystate.KeyVersion // the version that the kid names or, without a kid, that verifies it; may be nil
 	foreign *foreignView         // the issuer, if it is foreign; version is then nil
 	claims  *jose.Claims
 	reason  jose.Reason
@@ -41,99 +41,153 @@ func (t *checkedToken) number() uint32 {
 }
 
 func (t *checkedToken) compromised() bool {
-	return t.foreignKeyBad || t.version != nil && t.version.State == keystate.Compromised
+	if t.version == nil {
+		return t.foreignKeyBad
+	}
+	return t.version.State == keystate.Compromised
 }
 
+// jti returns the token's jti for the audit log. It omits a foreign jti that is too long.
 func (t *checkedToken) jti() string {
-	if t.claims == nil || t.foreign != nil && len(t.claims.JTI) > MaxRevokedName {
+	if t.claims == nil {
+		return ""
+	}
+	if t.foreign != nil && len(t.claims.JTI) > MaxRevokedName {
 		return ""
 	}
 	return t.claims.JTI
 }
 
-// signed parses a compact JWS, or its opaque form, and finds the version of the issuer's key that
-// signed it. It tries only versions for which the eligible callback returns true. If u is nil, the
-// signature is assumed valid. Verification, introspection and revocation all start here, so they
-// agree on which tokens are the issuer's.
+// versionFilter selects the key versions that a signature is checked against.
+type versionFilter func(*keystate.KeyVersion) bool
+
+// acceptedOrCompromised is the filter for verification. It includes retired versions, because a token remains
+// verifiable across rotations (invariant 12). It includes compromised versions only so that checkClaims can report
+// key_compromised. The tokens of all other versions get unknown_key.
+func acceptedOrCompromised(v *keystate.KeyVersion) bool {
+	return v.State.Accepts() || v.State == keystate.Compromised
+}
+
+// notDestroyed is the filter for revocation and jwt/status. A suspended version may become active again, and the key
+// of a pending one may have leaked.
+func notDestroyed(v *keystate.KeyVersion) bool { return v.State != keystate.Destroyed }
+
+// checkSignature parses a compact JWS, or its opaque form, and finds the eligible version of the issuer's key that
+// signed it. If u is nil, the signature is assumed valid. Verification, introspection, and revocation all start here,
+// so they agree on which tokens are the issuer's. The claims are parsed last, so forged claims reach neither the
+// audit log nor the response.
 //
-// An invalid token gives the reason malformed, unknown_key or bad_signature. An error means that
-// the node could not perform the check.
-//
-// The kid selects the version. Signet always sets a kid, so a token without one was signed
-// elsewhere and is tried against each imported key. This is safe because those keys are already
-// trusted, and each has one algorithm, which the token's header must name. An attacker
-// cannot strip a kid, because the signature covers it.
-func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*keystate.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
+// An invalid token gives the reason malformed, unknown_key, or bad_signature. An error means that the node could not
+// perform the check.
+func (i *IssuerView) checkSignature(
+	u *keyring.Use, text string, eligible versionFilter,
+) (t checkedToken, reason jose.Reason, err error) {
 	t.opaque = credential.IsOpaqueToken(text)
-	if t.jwt, reason, err = i.openOpaque(text); err != nil || reason != jose.ReasonNone {
+	t.jwt, reason, err = i.openOpaque(text)
+	if err != nil || reason != jose.ReasonNone {
 		return t, reason, err
 	}
-	if t.token, err = jose.Parse(t.jwt); err != nil {
+
+	t.token, err = jose.Parse(t.jwt)
+	if err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
-	candidates := i.imported
-	if kid := t.token.Header.KID; kid != "" {
-		candidates = nil
-		if v := i.byKID[kid]; v != nil && eligible(v) {
-			t.version, candidates = v, []*keystate.KeyVersion{v}
-		}
+
+	if t.token.Header.KID == "" {
+		t.version, reason, err = i.verifyWithoutKID(u, t.token, eligible)
+	} else {
+		t.version, reason, err = i.verifyByKID(u, t.token, eligible)
 	}
-	reason = jose.ReasonUnknownKey
-	for _, v := range candidates {
-		if !eligible(v) {
-			continue
-		}
-		alg := i.algOf(v)
-		if reason = jose.ReasonBadSignature; alg.Check(&t.token.Header) != nil {
-			continue
-		}
-		good := u == nil
-		if !good {
-			if good, err = u.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
-				return t, "", err
-			}
-		}
-		if good {
-			t.version, reason = v, jose.ReasonNone
-			break
-		}
+	if err != nil || reason != jose.ReasonNone {
+		return t, reason, err
 	}
-	if reason != jose.ReasonNone {
-		return t, reason, nil
-	}
-	if t.claims, err = jose.ParseClaims(t.token.Payload); err != nil {
+
+	t.claims, err = jose.ParseClaims(t.token.Payload)
+	if err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
 	return t, jose.ReasonNone, nil
 }
 
-// checkOtherImports is an extra check for a token that has a valid signature but no kid. The same
-// shared secret may have been imported as several key versions, and such a token matches all of
-// them. The token is rejected if any of those versions is suspended or compromised. An error means
-// that the node could not perform the check.
+// verifyByKID checks a token against the version that its kid names. It returns that version even if the signature
+// is wrong, for the audit record.
+func (i *IssuerView) verifyByKID(
+	u *keyring.Use, token *jose.Token, eligible versionFilter,
+) (*keystate.KeyVersion, jose.Reason, error) {
+	v := i.byKID[token.Header.KID]
+	if v == nil || !eligible(v) {
+		return nil, jose.ReasonUnknownKey, nil
+	}
+
+	valid, err := i.hasSigned(u, v, token)
+	if err != nil {
+		return v, "", err
+	}
+	if !valid {
+		return v, jose.ReasonBadSignature, nil
+	}
+	return v, jose.ReasonNone, nil
+}
+
+// verifyWithoutKID tries each imported version. Signet always sets a kid, so this token was signed elsewhere. Trying
+// several keys is safe because each is already trusted. An attacker can't strip a kid, because the signature covers it.
+func (i *IssuerView) verifyWithoutKID(
+	u *keyring.Use, token *jose.Token, eligible versionFilter,
+) (*keystate.KeyVersion, jose.Reason, error) {
+	reason := jose.ReasonUnknownKey
+	for _, v := range i.imported {
+		if !eligible(v) {
+			continue
+		}
+
+		valid, err := i.hasSigned(u, v, token)
+		if err != nil {
+			return nil, "", err
+		}
+		if valid {
+			return v, jose.ReasonNone, nil
+		}
+		reason = jose.ReasonBadSignature
+	}
+	return nil, reason, nil
+}
+
+// hasSigned decides whether version v signed a token. The algorithm comes from the version and never from the token,
+// so nobody can forge a JWT that its profile doesn't allow (invariant 12). If u is nil, it checks only the algorithm.
+func (i *IssuerView) hasSigned(u *keyring.Use, v *keystate.KeyVersion, token *jose.Token) (bool, error) {
+	alg := i.algOf(v)
+	if alg.Check(&token.Header) != nil {
+		return false, nil
+	}
+	if u == nil {
+		return true, nil
+	}
+	return u.VerifyJOSE(v, alg, token.SigningInput, token.Signature)
+}
+
+// checkOtherImports is an extra check for a token that has a valid signature but no kid. The same shared secret may
+// have been imported as several versions, and such a token matches all of them. It is rejected if any of them is
+// suspended or compromised, so that a compromised secret stays that way (invariant 11).
 func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 	if w.c.View.NeedsKID(&w.issuer.issued, t.version) {
 		return jose.ReasonUnknownKey, nil
 	}
-	alg := w.issuer.algOf(t.version)
-	if !alg.Symmetric() { // an asymmetric key cannot be imported twice, so no other version can hold the same key
-		return jose.ReasonNone, nil
+	if !w.issuer.algOf(t.version).Symmetric() {
+		return jose.ReasonNone, nil // an asymmetric key can't be imported twice
 	}
+
 	for _, v := range w.issuer.imported {
-		if v == t.version || v.Compromised == 0 && v.State != keystate.Suspended {
+		compromised := v.Compromised != 0
+		disabled := compromised || v.State == keystate.Suspended
+		if v == t.version || !disabled {
 			continue
 		}
-		same := v.SameKey(t.version)
-		if !same && v.State != keystate.Destroyed && w.issuer.algOf(v) == alg {
-			// SameKey cannot compare keys imported below feature level 3. If v also verifies the
-			// token's signature, it holds the same key.
-			var err error
-			if same, err = w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
-				return jose.ReasonNone, err
-			}
-		}
+
+		same, err := w.sharesSecret(v, t)
 		switch {
-		case same && v.Compromised != 0:
+		case err != nil:
+			return "", err
+		case same && compromised:
 			w.c.NoteCompromised(v)
 			return jose.ReasonKeyCompromised, nil
 		case same:
@@ -143,10 +197,23 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 	return jose.ReasonNone, nil
 }
 
+// sharesSecret reports whether v has the same secret as the version that verified t.
+func (w *verifier) sharesSecret(v *keystate.KeyVersion, t *checkedToken) (bool, error) {
+	if v.SameKey(t.version) {
+		return true, nil
+	}
+	if v.State == keystate.Destroyed {
+		return false, nil
+	}
+
+	// SameKey can't compare keys that were imported below feature level 3.
+	return w.issuer.hasSigned(w.use, v, t.token)
+}
+
 // signedBy returns the parsed token if any undestroyed version of the issuer's key signed it, and
 // nil otherwise. It ignores expiry and revocation. If u is nil, the signature is assumed valid.
 func (i *IssuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
-	t, reason, err := i.signed(u, text, func(v *keystate.KeyVersion) bool { return v.State != keystate.Destroyed })
+	t, reason, err := i.checkSignature(u, text, notDestroyed)
 	if err != nil || reason != jose.ReasonNone {
 		return nil, err
 	}

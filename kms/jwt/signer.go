@@ -24,7 +24,9 @@ import (
 // the view that the check uses.
 func SignOperation(c *node.Call, name, issuer string, chosen func() string) node.Operation {
 	return node.Operation{
-		Name: name, Need: policy.Update, Action: pass.Sign,
+		Name:    name,
+		Need:    policy.Update,
+		Action:  pass.Sign,
 		FindKey: func() string { return issuerKeyID(c, issuer) },
 		Further: func() []gate.Right { return encryptRights(c, issuer, chosen()) },
 	}
@@ -40,25 +42,29 @@ type Signer struct {
 	encrypters []*encrypter
 }
 
-// OpenSigner finds an issuer, and redeems the Pass of an admitted [SignOperation] for its key. The
+// OpenSigner finds an ordinary issuer, and redeems the Pass of an admitted [SignOperation] for its key. The
 // caller must close the Signer. Errors: errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) OpenSigner(c *node.Call, a *gate.Admission, issuer string) (*IssuerView, *Signer, error) {
-	i, u, err := s.openIssuer(c, a, issuer, pass.Sign)
+	i, u, err := s.openIssuer(c, a, issuer, ordinaryOnly, pass.Sign)
 	if err != nil {
 		return nil, nil, err
 	}
 	return i, &Signer{s: s, call: c, issuer: i, use: u}, nil
 }
 
-// Close gives up the keys of the Signer and of its minters. k may be nil.
+// Close closes the keys of the Signer and of its minters. k may be nil.
 func (k *Signer) Close() {
 	if k == nil {
 		return
 	}
+	k.closeEncrypters()
+	k.use.Close()
+}
+
+func (k *Signer) closeEncrypters() {
 	for _, e := range k.encrypters {
 		e.close()
 	}
-	k.use.Close()
 }
 
 // ForCaller prepares to issue tokens to the caller under a profile, and names the key in the audit
@@ -87,32 +93,54 @@ type Minter struct {
 }
 
 func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile.Facts) (*Minter, error) {
-	s, c, i := k.s, k.call, k.issuer
+	c := k.call
+	i := k.issuer
+
 	p, err := i.profile(profileName)
 	if err != nil {
 		return nil, err
 	}
-	m, err := p.compiled()
-	switch {
-	case err != nil:
-		return nil, err
-	case i.signer == nil:
-		return nil, i.noSigningKey(c)
-	case m.header.Len() == 0:
-		return nil, errs.Errorf(errs.NoSigningKey, "%s", i.whyNoHeader(m.rules))
-	}
-	c.ProducesWith(i.signer)
-	c.Profile = p.Profile
-	a.Record.KID, a.Record.KeyVersion, a.Record.Alg = i.signer.TokenKID(), i.signer.Number, i.AlgOf(i.signer)
-	now, err := s.dateNow(c)
+	compiled, err := p.compiled()
 	if err != nil {
 		return nil, err
 	}
-	w := &Minter{s: s, use: k.use, issuer: i, compiledProfile: m, facts: facts, call: c, now: now / int64(time.Second)}
-	w.facts.Issuer, w.facts.Overhead, w.facts.OpenIDClients = i.IssOf(i.signer), m.header.CompactLen(0, m.sig), i.openIDClients
-	w.facts.Outbound = i.Outbound
-	if m.to != nil {
-		if w.encrypter, err = s.newEncrypter(c, a, i, m.to); err != nil {
+	if i.signer == nil {
+		return nil, i.noSigningKey(c)
+	}
+	if compiled.header.Len() == 0 {
+		return nil, errs.Errorf(errs.NoSigningKey, "%s", i.whyNoHeader(compiled.rules))
+	}
+
+	// Node.Confirm withholds the tokens if this version stops signing, or the profile changes (invariant 7).
+	c.ProducesWith(i.signer)
+	c.Profile = p.Profile
+
+	a.Record.KID = i.signer.TokenKID()
+	a.Record.KeyVersion = i.signer.Number
+	a.Record.Alg = i.AlgOf(i.signer)
+
+	now, err := k.s.dateNow(c)
+	if err != nil {
+		return nil, err
+	}
+
+	facts.Issuer = i.IssOf(i.signer)
+	facts.Overhead = compiled.header.CompactLen(0, compiled.sig)
+	facts.OpenIDClients = i.openIDClients
+	facts.Outbound = i.Outbound
+
+	w := &Minter{
+		compiledProfile: compiled,
+		s:               k.s,
+		use:             k.use,
+		issuer:          i,
+		facts:           facts,
+		call:            c,
+		now:             now / int64(time.Second),
+	}
+	if compiled.to != nil {
+		w.encrypter, err = k.s.newEncrypter(c, a, i, compiled.to)
+		if err != nil {
 			return nil, err
 		}
 		k.encrypters = append(k.encrypters, w.encrypter)
@@ -137,7 +165,8 @@ func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
 		return w.refuseClaim(a, err)
 	}
 	if w.encrypter != nil { // only encrypting tells whether the result is too long
-		_, err = w.encrypter.encrypt(make([]byte, w.header.CompactLen(len(issued.Payload), w.sig)), w.rules.MaxTokenBytes())
+		placeholder := make([]byte, w.header.CompactLen(len(issued.Payload), w.sig))
+		_, err = w.encrypter.encrypt(placeholder, w.rules.MaxTokenBytes())
 	}
 	return err
 }
@@ -155,27 +184,31 @@ func (w *Minter) AwaitCPU() error {
 
 // Mint issues a token, and describes it in the audit record. at is its iat: the result of IssueAt, or
 // the time of the log entry that allows the token. Error: *RefusedClaim.
-func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out SignResult, err error) {
-	issued, err := w.build(q, at)
+func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (SignResult, error) {
+	claims, err := w.build(q, at)
 	if err != nil {
-		return out, w.refuseClaim(a, err)
+		return SignResult{}, w.refuseClaim(a, err)
 	}
-	audited, err := w.sign(issued, &out)
+	token, err := w.sign(claims)
 	if err != nil {
-		return out, w.refuseClaim(a, err)
+		return SignResult{}, w.refuseClaim(a, err)
 	}
-	a.Record.JTI, a.Record.Claims, a.Record.Input, a.Record.Output = audited.JTI, audited.Claims, audited.Input, audited.Output
-	w.minted = issued
-	return out, nil
+
+	token.record(a)
+	w.minted = claims
+	return token.SignResult, nil
 }
 
-// build returns the claims of a token with a new jti, issued at the given Unix second.
+// build returns the claims of a token with a new jti, issued at the given Unix second. Every access token's claims
+// come from here, so no request can produce a JWT that its profile doesn't allow (invariant 12).
 func (w *Minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
 	kind := jose.Plain
 	if w.facts.KeyThumbprint != "" {
 		kind = jose.Bound
 	}
-	w.facts.Now, w.facts.JTI = at, newJTI(kind)
+	w.facts.Now = at
+	w.facts.JTI = newJTI(kind)
+
 	issued, err := w.rules.Build(q, w.facts)
 	if err == nil && w.rules.Opaque() {
 		err = w.checkOpaqueLen(w.header.CompactLen(len(issued.Payload), w.sig))
@@ -196,28 +229,59 @@ func (w *Minter) compact(header jose.Protected, payload []byte) ([]byte, error) 
 	return jose.AppendSignature(token, sig), err
 }
 
-// sign signs the claims that build returned last, stores the token in *out and returns its audit
-// entry.
-func (w *Minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, error) {
-	token, err := w.compact(w.header, issued.Payload)
+// signedToken is a finished token, and what the audit log must say about it.
+type signedToken struct {
+	SignResult
+	audited audit.ItemHash
+}
+
+// record describes the token in the audit record of a request that isn't a batch.
+func (t *signedToken) record(a *gate.Admission) {
+	a.Record.JTI = t.audited.JTI
+	a.Record.Claims = t.audited.Claims
+	a.Record.Input = t.audited.Input
+	a.Record.Output = t.audited.Output
+}
+
+// sign signs the claims that build returned last, and encrypts the result if the profile requires that.
+func (w *Minter) sign(claims *profile.Issued) (signedToken, error) {
+	token, err := w.compact(w.header, claims.Payload)
 	if err != nil {
-		return audit.ItemHash{}, err
+		return signedToken{}, err
 	}
-	var inner string
+
+	// A recipient or a gateway can present the inner JWT by itself, so the audit log needs its hash too.
+	var innerHash string
 	if w.encrypter != nil {
-		inner = w.s.node.Hash(gate.HashToken, w.issuer.UUID, token) // the recipient can present it alone
-		if token, err = w.encrypter.encrypt(token, w.rules.MaxTokenBytes()); err != nil {
-			return audit.ItemHash{}, err
+		innerHash = w.s.hashOfToken(w.issuer, token)
+		token, err = w.encrypter.encrypt(token, w.rules.MaxTokenBytes())
+		if err != nil {
+			return signedToken{}, err
 		}
 	}
 	if w.rules.Opaque() {
-		inner = w.s.node.Hash(gate.HashToken, w.issuer.UUID, token) // a gateway can pass it on
-		if token, err = w.issuer.sealOpaque(token); err != nil {
-			return audit.ItemHash{}, err
+		innerHash = w.s.hashOfToken(w.issuer, token)
+		token, err = w.issuer.sealOpaque(token)
+		if err != nil {
+			return signedToken{}, err
 		}
 	}
-	*out = SignResult{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.TokenKID(), Expires: time.Unix(issued.Expires, 0).UTC()}
-	return audit.ItemHash{Input: inner, Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
+
+	return signedToken{
+		SignResult: SignResult{
+			Token:   token,
+			JTI:     w.facts.JTI,
+			KID:     w.issuer.signer.TokenKID(),
+			Expires: time.Unix(claims.Expires, 0).UTC(),
+		},
+		audited: audit.ItemHash{
+			Input:      innerHash,
+			Output:     w.s.hashOfToken(w.issuer, token),
+			JTI:        w.facts.JTI,
+			Claims:     w.s.auditClaims(w.issuer.UUID, claims.Audit),
+			KeyVersion: w.issuer.signer.Number,
+		},
+	}, nil
 }
 
 // dateNow returns the timestamp for a new token in Unix nanoseconds. It is never ahead of the
@@ -240,22 +304,28 @@ func (s *Service) dateNow(c *node.Call) (int64, error) {
 // It returns errs.Busy if the wait would exceed 1.5 seconds. That happens when the revocation was
 // timestamped by a previous leader whose clock was ahead.
 func (w *Minter) IssueAt(subject string) (int64, error) {
-	s, earliest := w.s, w.issuer.RevokedBefore(w.call.View, subject, w.facts.ClientID)
+	const longestWait = 1500 * time.Millisecond
+
+	earliest := w.issuer.RevokedBefore(w.call.View, subject, w.facts.ClientID)
 	if earliest <= w.now {
 		return w.now, nil
 	}
+
 	w.call.ReleaseCPU()
-	for end := time.Now().Add(2 * time.Second); ; {
-		leader, err := s.store.Leases().LeaderTime()
+	deadline := time.Now().Add(2 * time.Second)
+	for {
+		leader, err := w.s.store.Leases().LeaderTime()
 		if err != nil {
-			return 0, s.replica.WhyNotServing()
+			return 0, w.s.replica.WhyNotServing()
 		}
+
 		wait := time.Duration(earliest*int64(time.Second) - leader)
-		switch {
-		case wait <= 0:
+		if wait <= 0 {
 			return earliest, nil
-		case wait > 3*time.Second/2, time.Now().After(end):
-			return 0, errs.Errorf(errs.Busy, "all tokens of this subject or application were revoked a moment ago; try again in %d s", clock.CeilSeconds(int64(wait)))
+		}
+		if wait > longestWait || time.Now().After(deadline) {
+			return 0, errs.Errorf(errs.Busy, "all tokens of this subject or application were revoked a moment ago; "+
+				"try again in %d s", clock.CeilSeconds(int64(wait)))
 		}
 		time.Sleep(wait + time.Millisecond) // the extra millisecond allows for clock imprecision
 	}
@@ -293,7 +363,8 @@ func callerToken(c *node.Call) *authstate.Token {
 func applicationFacts(c *node.Call, i *IssuerView, name string) *profile.Facts {
 	f := &profile.Facts{Backdate: i.Leeway, ClientID: name, Application: name}
 	if app := c.View.Application(name); app != nil {
-		f.Owner, f.Metadata = app.Owner, app.Metadata
+		f.Owner = app.Owner
+		f.Metadata = app.Metadata
 	}
 	return f
 }

@@ -27,43 +27,87 @@ func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose
 	if _, used := c.View.Issued(id); used {
 		return jose.ReasonReplayed, nil
 	}
+
+	// Like every write, this one has an intent record before it and an outcome record after it (invariant 1).
 	proposal := random.ProposalID()
-	rec := audit.Record{
-		Type: audit.TypeIntent, RequestID: c.RequestID, Trace: c.Trace,
-		Operation: "jwt/spend", Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName,
-		Policies: c.Caller.Policies, Remote: c.Remote, Issuer: i.Name, KID: t.kid(), JTI: t.jti(), Proposal: hex.EncodeToString(proposal),
-		Fields: gate.WithCaller(nil, &c.Caller),
-	}
-	intent := rec
+	intent := spendIntent(c, i, t, proposal)
+	outcome := intent
 	if err := s.audit.Append(&intent); err != nil {
 		return "", translate.Error(err)
 	}
-	// Do not use the request's context: the audit log needs the outcome even if the client
-	// disconnects.
+
+	reason, err := s.commitUse(c, proposal, &issuerstate.SpendIssued{
+		Issuer: i.Name,
+		UUID:   i.UUID,
+		ID:     id[:],
+		Exp:    min(max(1, t.claims.Expires.Unix()+1), issuerstate.MaxCutOff),
+	})
+
+	outcome.Type = audit.TypeOutcome
+	outcome.Outcome = translate.Outcome(err)
+	outcome.Code = errs.Code(err)
+	if reason != jose.ReasonNone {
+		outcome.Outcome = audit.OutcomeRefused
+		outcome.Code = string(reason)
+	}
+	s.audit.AppendLate(&outcome)
+	return reason, err
+}
+
+func spendIntent(c *node.Call, i *IssuerView, t *checkedToken, proposal []byte) audit.Record {
+	return audit.Record{
+		Type:        audit.TypeIntent,
+		RequestID:   c.RequestID,
+		Trace:       c.Trace,
+		Operation:   "jwt/spend",
+		Accessor:    c.Caller.Accessor,
+		DisplayName: c.Caller.DisplayName,
+		Policies:    c.Caller.Policies,
+		Remote:      c.Remote,
+		Issuer:      i.Name,
+		KID:         t.kid(),
+		JTI:         t.jti(),
+		Proposal:    hex.EncodeToString(proposal),
+		Fields:      gate.WithCaller(nil, &c.Caller),
+	}
+}
+
+// commitUse proposes cmd and waits for the result even if the client disconnects, because the audit log needs it.
+func (s *Service) commitUse(c *node.Call, proposal []byte, cmd *issuerstate.SpendIssued) (jose.Reason, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
-	done, err := s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: proposal, Caller: c.Authority(), Rights: c.Rights(), Command: &issuerstate.SpendIssued{
-		Issuer: i.Name, UUID: i.UUID, ID: id[:], Exp: min(max(1, t.claims.Expires.Unix()+1), issuerstate.MaxCutOff),
-	}})
-	reason := jose.ReasonNone
-	switch {
-	case errors.Is(err, stateerr.ErrIssuedSpent):
-		reason, err = jose.ReasonReplayed, nil
-	case errors.Is(err, stateerr.ErrIssuedRevoked):
-		reason, err = jose.ReasonRevoked, nil // the token was revoked after this request checked it
-	case errors.Is(err, stateerr.ErrIssuedOver):
-		reason, err = jose.ReasonExpired, nil // the token expired after this request checked it
-	case err == nil && done.Result != true:
-		err = errs.Errorf(errs.OutcomeUnknown, "the single-use token was consumed, "+
-			"but Signet can't tell whether this was its first use; do not accept it")
-	case err == nil:
+
+	done, err := s.proposer.ProposeFor(ctx, &state.Numbered{
+		Proposal: proposal,
+		Caller:   c.Authority(),
+		Rights:   c.Rights(),
+		Command:  cmd,
+	})
+
+	reason, err := checkFirstUse(done.Result, err)
+	if err == nil && reason == jose.ReasonNone {
 		c.NoteSpentJWT()
 	}
-	err = translate.Error(err)
-	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
-	if reason != jose.ReasonNone {
-		rec.Outcome, rec.Code = audit.OutcomeRefused, string(reason)
-	}
-	s.audit.AppendLate(&rec)
 	return reason, err
+}
+
+// checkFirstUse decides from the result of a SpendIssued command whether this request was the first to use the token.
+// An unknown outcome is reported as unknown (invariant 5), and never as an active token.
+func checkFirstUse(result any, err error) (jose.Reason, error) {
+	switch {
+	case errors.Is(err, stateerr.ErrIssuedSpent):
+		return jose.ReasonReplayed, nil
+	case errors.Is(err, stateerr.ErrIssuedRevoked):
+		return jose.ReasonRevoked, nil // the token was revoked after this request checked it
+	case errors.Is(err, stateerr.ErrIssuedOver):
+		return jose.ReasonExpired, nil // the token expired after this request checked it
+	case err != nil:
+		return "", translate.Error(err)
+	}
+
+	if first, _ := result.(bool); !first {
+		return "", errs.Errorf(errs.OutcomeUnknown, "the single-use token was consumed, "+
+			"but Signet can't tell whether this was its first use; do not accept it")
+	}
+	return jose.ReasonNone, nil
 }

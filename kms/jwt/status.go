@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -38,38 +37,64 @@ type Examined struct {
 // Examine checks a token or a jti without using it up, and calls trace within the audited request. It
 // requires update and sudo. Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, those of trace.
 func (s *Service) Examine(c *node.Call, issuer, token, jti string, trace func(*gate.Admission, *Examined) error) error {
-	op := node.Operation{Name: OperationStatus, Need: policy.Update | policy.Sudo, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
-	return s.useIssuer(c, op, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		e := &Examined{StateOf: func(jti string) string { return i.stateOfJTI(c, jti) }}
-		switch {
-		case (token == "") == (jti == ""):
-			return errs.Errorf(errs.BadRequest, "specify exactly one of 'token' and 'jti'")
-		case len(jti) > MaxRevokedName:
-			return errs.Errorf(errs.BadRequest, "'jti' must be at most %d bytes", MaxRevokedName)
-		case gate.LooksSecret(jti):
-			return errs.Errorf(errs.BadRequest, "'jti' looks like a token; send tokens as 'token', "+
-				"and if you pasted a credential by mistake, replace that credential")
-		case credential.IsGrantToken(token):
-			return errs.Errorf(errs.BadRequest,
-				"can't look up the status of a refresh token or an authorization code; send an access token")
-		case jti != "":
-			e.Status.JTI, e.Status.State = jti, e.StateOf(jti)
-		default:
-			w, err := s.newVerifier(c, i, u, &VerifyOptions{AllowBound: true})
-			if err == nil {
-				err = w.examine(a, token, e)
-			}
-			if err != nil {
-				return err
-			}
-			a.Record.Input = e.Hashes[0]
+	op := node.Operation{
+		Name:    OperationStatus,
+		Need:    policy.Update | policy.Sudo,
+		Action:  pass.Verify,
+		Further: func() []gate.Right { return decryptRights(c, issuer) },
+	}
+	_, err := useIssuer(s, c, op, issuer, ordinaryOrOutbound, func(r issuerCall) (*Examined, error) {
+		e, err := r.examine(token, jti)
+		if err != nil {
+			return nil, err
 		}
-		if len(e.Status.JTI) <= MaxRevokedName { // a forger chooses it
-			a.Record.JTI = e.Status.JTI
-		}
-		a.Record.KID, a.Record.KeyVersion = e.Status.KID, e.Status.KeyVersion
-		return trace(a, e)
+		return e, trace(r.a, e)
 	})
+	return err
+}
+
+func (r issuerCall) examine(token, jti string) (*Examined, error) {
+	if err := checkStatusRequest(token, jti); err != nil {
+		return nil, err
+	}
+
+	e := &Examined{StateOf: func(jti string) string { return r.issuer.stateOfJTI(r.c, jti) }}
+	if jti != "" {
+		e.Status.JTI = jti
+		e.Status.State = e.StateOf(jti)
+	} else {
+		w, err := r.newVerifier(&VerifyOptions{AllowBound: true})
+		if err != nil {
+			return nil, err
+		}
+		if err := w.examine(r.a, token, e); err != nil {
+			return nil, err
+		}
+		r.a.Record.Input = e.Hashes[0]
+	}
+
+	if len(e.Status.JTI) <= MaxRevokedName { // a forger chooses it
+		r.a.Record.JTI = e.Status.JTI
+	}
+	r.a.Record.KID = e.Status.KID
+	r.a.Record.KeyVersion = e.Status.KeyVersion
+	return e, nil
+}
+
+func checkStatusRequest(token, jti string) error {
+	switch {
+	case (token == "") == (jti == ""):
+		return errs.Errorf(errs.BadRequest, "specify exactly one of 'token' and 'jti'")
+	case len(jti) > MaxRevokedName:
+		return errs.Errorf(errs.BadRequest, "'jti' must be at most %d bytes", MaxRevokedName)
+	case gate.LooksSecret(jti):
+		return errs.Errorf(errs.BadRequest, "'jti' looks like a token; send tokens as 'token', "+
+			"and if you pasted a credential by mistake, replace that credential")
+	case credential.IsGrantToken(token):
+		return errs.Errorf(errs.BadRequest,
+			"can't look up the status of a refresh token or an authorization code; send an access token")
+	}
+	return nil
 }
 
 func (i *IssuerView) stateOfJTI(c *node.Call, jti string) string {
@@ -111,7 +136,8 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 		forms = append(forms, twin)
 	}
 	for _, form := range forms {
-		e.Hashes = append(e.Hashes, w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(form)), audit.LegacyHash(w.c.View.Cluster.AuditKey.Reveal(), []byte(form)))
+		e.Hashes = append(e.Hashes, w.s.hashOfToken(w.issuer, []byte(form)))
+		e.Hashes = append(e.Hashes, audit.LegacyHash(w.c.View.Cluster.AuditKey.Reveal(), []byte(form)))
 	}
 	if slices.Contains(e.Hashes, "") {
 		return errs.Sealed
@@ -139,12 +165,13 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 // examineSigned returns the reason that verify would. Unlike verify, it also checks the signatures of
 // pending and suspended versions, whose keys can leak too, and raises no alarm for a compromised one.
 func (w *verifier) examineSigned(text string, e *Examined) (checkedToken, jose.Reason, error) {
-	t, reason, err := w.issuer.signed(w.use, text, func(v *keystate.KeyVersion) bool { return v.State != keystate.Destroyed })
+	t, reason, err := w.issuer.checkSignature(w.use, text, notDestroyed)
 	if reason == jose.ReasonUnknownKey {
 		w.c.NoteMissing()
 	}
 	// A malformed token has a version only if its signature is valid, and its payload is at fault.
-	if err != nil || t.version == nil || reason != jose.ReasonNone && reason != jose.ReasonMalformed {
+	signatureFailed := reason != jose.ReasonNone && reason != jose.ReasonMalformed
+	if err != nil || t.version == nil || signatureFailed {
 		return t, reason, err
 	}
 	e.Version, e.Status.KID, e.Status.KeyVersion = t.version, t.kid(), t.number()
@@ -152,7 +179,7 @@ func (w *verifier) examineSigned(text string, e *Examined) (checkedToken, jose.R
 		e.Status.JTI, e.Status.IssuedAt, e.Status.ExpiresAt = t.claims.JTI, timeOfDate(t.claims.IssuedAt), timeOfDate(t.claims.Expires)
 	}
 	switch {
-	case !t.version.State.Accepts() && t.version.State != keystate.Compromised:
+	case !acceptedOrCompromised(t.version):
 		reason = jose.ReasonUnknownKey
 	case reason == jose.ReasonNone && t.token.Header.KID == "":
 		reason, err = w.checkOtherImports(&t)

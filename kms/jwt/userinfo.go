@@ -10,7 +10,6 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -58,38 +57,42 @@ var errNoUserInfo = errs.Errorf(errs.NotFound, "UserInfo is available only for a
 // Core 1.0, section 5.3). The records of refusals are throttled like those of failed authentications.
 //
 // Errors: errs.NotFound, errs.RateLimited, errs.Busy.
-func (s *Service) UserInfo(c *node.Call, issuer string, q *UserInfoRequest) (out UserInfoResult, err error) {
-	op := node.Operation{Name: "jwt/userinfo", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
-	if i, err := FindIssuer(c.View, issuer); err != nil || !i.offersOpenID() {
-		return out, s.node.Refuse(c, op, errNoUserInfo)
+func (s *Service) UserInfo(c *node.Call, issuer string, q *UserInfoRequest) (UserInfoResult, error) {
+	op := node.Operation{
+		Name:    "jwt/userinfo",
+		Need:    policy.Update,
+		Action:  pass.Verify,
+		Further: func() []gate.Right { return decryptRights(c, issuer) },
 	}
-	err = s.useIssuer(c, op, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		if !q.Presented {
-			out.Access = NoToken
-			a.Note("reason", "no_token")
-			return nil
-		}
-		w, err := s.newVerifier(c, i, u, &VerifyOptions{Scope: profile.OpenID, AllowBound: true})
-		if err != nil {
-			return err
-		}
-		var t checkedToken
-		if strings.Count(q.Token, ".") == 4 {
-			t, err = w.decrypt(a, q.Token)
-		} else {
-			t, err = w.verify(q.Token)
-		}
-		if err != nil {
-			return err
-		}
-		out, err = w.userInfo(a, &t, q.Proof)
-		w.record(a, q.Token, &t)
-		return err
-	})
+	if i, err := FindIssuer(c.View, issuer); err != nil || !i.offersOpenID() {
+		return UserInfoResult{}, s.node.Refuse(c, op, errNoUserInfo)
+	}
+	return useIssuer(s, c, op, issuer, ordinaryOnly, q.respond)
+}
+
+func (q *UserInfoRequest) respond(r issuerCall) (UserInfoResult, error) {
+	if !q.Presented {
+		r.a.Note("reason", "no_token")
+		return UserInfoResult{Access: NoToken}, nil
+	}
+	w, err := r.newVerifier(&VerifyOptions{Scope: profile.OpenID, AllowBound: true})
 	if err != nil {
 		return UserInfoResult{}, err
 	}
-	return out, nil
+
+	var t checkedToken
+	if encrypted := strings.Count(q.Token, ".") == 4; encrypted {
+		t, err = w.decrypt(r.a, q.Token)
+	} else {
+		t, err = w.verify(q.Token)
+	}
+	if err != nil {
+		return UserInfoResult{}, err
+	}
+
+	result, err := w.userInfo(r.a, &t, q.Proof)
+	w.record(r.a, q.Token, &t)
+	return result, err
 }
 
 // userInfo answers for a checked token, and sets its reason if it refuses a valid one. The scope and the proof
@@ -112,7 +115,7 @@ func (w *verifier) userInfo(a *gate.Admission, t *checkedToken, p *Proof) (UserI
 	if p != nil {
 		p.URL = w.issuer.EndpointURL("userinfo")
 	}
-	err := matchHolder(w.c, boundKey(t.claims), p)
+	err := checkHolder(w.c, boundKey(t.claims), p)
 	if p != nil {
 		t.reason = cmp.Or(t.reason, w.recheckValidity(t))
 	}

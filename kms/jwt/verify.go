@@ -18,7 +18,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // VerifyOptions lists additional requirements for a token. The zero value accepts any token type.
@@ -31,7 +30,9 @@ type VerifyOptions struct {
 	SingleUse bool          // if true, verifying uses the token up; not allowed in a batch
 	Explain   bool          // if true, each Verdict lists all checks; this requires nothing more of the token
 
-	AllowBound bool // if true, the caller checks the proof of a token that is bound to a key; otherwise it gets bad_proof
+	// AllowBound says that the caller checks the proof of a token that is bound to a key. Otherwise, such a token
+	// is inactive, with the reason bad_proof.
+	AllowBound bool
 }
 
 // Verdict is the result of verifying one token.
@@ -59,34 +60,36 @@ type Verdict struct {
 // errs.BadRequest; errs.VersionState if the key version was disabled during the request; errs.Busy
 // if the token became inactive during the request; errs.IssuerUnavailable.
 func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []string, batch bool) ([]Verdict, error) {
-	out := make([]Verdict, len(tokens))
-	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		if err := checkBatch(len(tokens), batch); err != nil {
-			return err
-		}
-		if d.SingleUse && batch {
-			return errs.Errorf(errs.Unsupported,
-				"single_use is not supported in a batch: verify each token in its own request")
-		}
-		w, err := s.newVerifier(c, i, u, &d)
-		if err != nil {
-			return err
-		}
-		if batch {
-			a.Record.Alg = string(i.CurrentAlg())
-			return w.batch(a, tokens, out)
-		}
-		t, err := w.verdict(tokens[0], &out[0])
-		if err != nil {
-			return err
-		}
-		w.record(a, tokens[0], &t)
-		return nil
+	op := node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}
+	return useIssuer(s, c, op, issuer, ordinaryOrForeign, func(r issuerCall) ([]Verdict, error) {
+		return r.verify(&d, tokens, batch)
 	})
+}
+
+// verify validates a request to jwt/verify and checks its tokens.
+func (r issuerCall) verify(d *VerifyOptions, tokens []string, batch bool) ([]Verdict, error) {
+	if err := checkBatch(len(tokens), batch); err != nil {
+		return nil, err
+	}
+	if d.SingleUse && batch {
+		return nil, errs.Errorf(errs.Unsupported,
+			"single_use is not supported in a batch: verify each token in its own request")
+	}
+
+	w, err := r.newVerifier(d)
 	if err != nil {
 		return nil, err
 	}
-	return out, nil
+	if batch {
+		return w.verifyBatch(r.a, tokens)
+	}
+
+	t, verdict, err := w.verifyItem(tokens[0])
+	if err != nil {
+		return nil, err
+	}
+	w.record(r.a, tokens[0], &t)
+	return []Verdict{verdict}, nil
 }
 
 // verifier checks tokens against the options of one request.
@@ -105,115 +108,117 @@ type verifier struct {
 	allowBound bool   // if true, the caller checks the holder of a bound token
 	proof      *Proof // the end user's proof; nil unless the token came with the scheme DPoP
 
-	audience string            // the request's; required.Audience follows each foreign token
+	audience string            // the requested audience; required.Audience changes with each foreign token
 	keyWait  *keysource.Budget // limits a batch's wait for a foreign issuer's keys
 
 	profile string        // name of the required profile
 	active  []activeToken // tokens found active, to be checked again before the response is sent
 }
 
-// newVerifier validates the options and returns a verifier. u is the issuer's key, opened for
-// verification. Errors: errs.ProfileNotFound, errs.BadRequest.
-func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
-	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
-		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
-	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound, audience: d.Audience}
+// newVerifier validates the options and returns a verifier. Errors: errs.ProfileNotFound, errs.BadRequest.
+func (r issuerCall) newVerifier(d *VerifyOptions) (*verifier, error) {
 	if d.MaxAge%time.Second != 0 || d.MaxAge < 0 {
 		return nil, errs.InField("max_age", errs.Errorf(errs.BadRequest,
 			"max_age must be a non-negative number of whole seconds, not %s", d.MaxAge))
 	}
+
+	w := &verifier{
+		s:      r.s,
+		c:      r.c,
+		issuer: r.issuer,
+		use:    r.use,
+		required: jose.Requirements{
+			Issuer:   r.issuer.URL,
+			Audience: d.Audience,
+			Scope:    d.Scope,
+			MaxAge:   int64(d.MaxAge / time.Second),
+			Leeway:   r.issuer.Leeway,
+			Now:      nowSeconds(r.c),
+		},
+		singleUse:  d.SingleUse,
+		explain:    d.Explain,
+		profile:    d.Profile,
+		allowBound: d.AllowBound,
+		audience:   d.Audience,
+	}
 	if d.Typ != "" {
 		w.typs = append(w.typs, d.Typ)
 	}
-	if i.foreign != nil {
+
+	if r.issuer.foreign != nil {
 		if d.Profile != "" {
-			return nil, onlyForeign(errs.ProfileNotFound, i.Name)
+			return nil, onlyForeign(errs.ProfileNotFound, r.issuer.Name)
 		}
-		c.Require(w.foreignUnchanged)
+		r.c.Require(w.foreignUnchanged)
 	}
+
 	if d.Profile != "" {
-		p, err := i.profile(d.Profile)
+		rules, err := r.issuer.Rules(d.Profile)
 		if err != nil {
 			return nil, err
 		}
-		rules, err := p.rules()
-		if err != nil {
-			return nil, err
-		}
-		w.typs, w.rules = append(w.typs, rules.Typ()), rules
+		w.rules = rules
+		w.typs = append(w.typs, rules.Typ())
 	}
 	return w, nil
 }
 
 // verify checks one compact JWS or opaque token: first its signature, then its type, claims and revocation status.
 // An error, such as errs.Sealed, means that the node failed, not that the token is invalid.
-func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyAnd(text, nil) }
+func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyInside(nil, text) }
 
-// verifyAnd is like verify, with an optional extra check. That check runs after the signature is
-// verified and before a single-use token is marked as used.
-func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason) (checkedToken, error) {
-	t, reason, err := w.signed(text)
+// verifyInside is like verify, for a token that was decrypted from the JWE outer. outer may be nil.
+func (w *verifier) verifyInside(outer *jose.Encrypted, text string) (checkedToken, error) {
+	t, reason, err := w.authenticate(text)
 	w.required.Now = nowSeconds(w.c) // waiting for CPU time or for keys may have taken seconds
-	t.verified = err == nil && reason == jose.ReasonNone
-	if err == nil && reason == jose.ReasonNone && more != nil {
-		reason = more(&t)
+	if err != nil || reason != jose.ReasonNone {
+		t.reason = reason
+		return t, err
 	}
-	if err == nil && reason == jose.ReasonNone {
-		reason, err = w.checkClaims(&t)
+	t.verified = true
+
+	if outer != nil && outer.Header.CheckReplicated(t.claims) != nil {
+		t.reason = jose.ReasonMalformed
+		return t, nil
 	}
-	if err == nil && reason == jose.ReasonNone {
-		if t.version != nil {
-			w.c.AcceptsWith(t.version) // fail the request if this key version is disabled before the response is sent
-		}
-		w.requireActive(&t)
+
+	t.reason, err = w.checkClaims(&t)
+	if err != nil || t.reason != jose.ReasonNone {
+		return t, err
 	}
-	t.reason = reason
-	return t, err
+
+	w.requireActive(&t)
+	return t, nil
 }
 
-// record describes a checked token in the audit record. text is the token as it was presented.
-func (w *verifier) record(a *gate.Admission, text string, t *checkedToken) {
-	r := &a.Record
-	r.Input, r.KID, r.KeyVersion, r.JTI = w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(text)), t.kid(), t.number(), t.jti()
-	switch {
-	case t.version != nil:
-		r.Alg = w.issuer.AlgOf(t.version)
-	case t.foreign != nil && t.verified: // the record's own kid names only Signet's keys
-		r.Alg = string(t.token.Header.Alg)
-		a.Note("foreign_kid", t.token.Header.KID)
-	default:
-		r.Alg = string(w.issuer.CurrentAlg())
-	}
-	if t.reason != jose.ReasonNone {
-		a.Note("reason", string(t.reason))
-	}
-}
-
-// signed checks a token's format, key and signature.
-func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
+// authenticate decides whether the issuer signed a token, by checking its format, key, and signature.
+func (w *verifier) authenticate(text string) (checkedToken, jose.Reason, error) {
 	if credential.IsGrantToken(text) {
 		return checkedToken{}, jose.ReasonWrongType, nil // only the token endpoint takes these
 	}
 	if w.issuer.foreign != nil {
-		return w.signedForeign(text)
+		return w.authenticateForeign(text)
 	}
-	// Compromised versions are tried too, so that their tokens get the reason key_compromised.
-	// Pending and suspended versions are not tried, which gives unknown_key.
-	t, reason, err := w.issuer.signed(w.use, text, func(v *keystate.KeyVersion) bool { return v.State.Accepts() || v.State == keystate.Compromised })
+
+	t, reason, err := w.issuer.checkSignature(w.use, text, acceptedOrCompromised)
 	if reason == jose.ReasonUnknownKey && w.issuer.byKID[t.token.Header.KID] == nil {
-		w.c.NoteMissing()
+		w.c.NoteMissing() // the version may be newer than this node's state
 	}
-	if err == nil && reason == jose.ReasonNone {
-		w.c.NoteCompromised(t.version) // an earlier reason, such as expired, would hide it
+	if err != nil || reason != jose.ReasonNone {
+		return t, reason, err
 	}
-	if err == nil && reason == jose.ReasonNone && t.token.Header.KID == "" {
+
+	w.c.NoteCompromised(t.version) // note it now, because a reason such as expired would hide it
+	if t.token.Header.KID == "" {
 		reason, err = w.checkOtherImports(&t)
 	}
 	return t, reason, err
 }
 
-// checkClaims runs the remaining checks on a token with a valid signature. A new check also belongs
-// in explainVerified.
+// checkClaims decides whether a token with a valid signature is active, and returns the first reason why it isn't.
+// It enforces that anything revoked or marked as compromised stays that way (invariant 11).
+//
+// Clients depend on the order of the checks. A new check also belongs in explainVerified.
 func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 	if !w.typeMatches(t.token.Header.Typ) || t.isIDToken() {
 		return jose.ReasonWrongType, nil
@@ -221,22 +226,30 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 	if reason := t.claims.CheckValidity(&w.required); reason != jose.ReasonNone {
 		return reason, nil
 	}
-	if w.rules != nil && !w.rules.Fits(t.claims) || t.misfit(w.required.Now) != "" {
-		return jose.ReasonWrongType, nil // the claims do not fit the required profile, or the foreign issuer's rules
+	if w.rules != nil && !w.rules.Fits(t.claims) {
+		return jose.ReasonWrongType, nil
 	}
+	if t.brokenForeignRule(w.required.Now) != "" {
+		return jose.ReasonWrongType, nil
+	}
+
 	if reason := w.issuer.revoked(w.c, t.claims); reason != jose.ReasonNone {
 		return reason, nil
 	}
 	if t.compromised() {
 		return jose.ReasonKeyCompromised, nil
 	}
-	if reason, err := w.checkProof(t); err != nil || reason != jose.ReasonNone {
+
+	reason, err := w.checkProof(t)
+	if err != nil || reason != jose.ReasonNone {
 		return reason, err
 	}
-	switch {
-	case !t.claims.HasScope(w.required.Scope):
+	if !t.claims.HasScope(w.required.Scope) {
 		return jose.ReasonInsufficientScope, nil
-	case w.singleUse:
+	}
+
+	// This comes last, so that a token that fails another check isn't consumed.
+	if w.singleUse {
 		return w.s.consumeUse(w.c, w.issuer, t)
 	}
 	return jose.ReasonNone, nil
@@ -257,23 +270,25 @@ func (w *verifier) typeMatches(typ string) bool {
 	return true
 }
 
-// verdict checks a token and stores the result in out.
-func (w *verifier) verdict(text string, out *Verdict) (checkedToken, error) {
+// verifyItem checks one token of a request to jwt/verify, and adds the hints and the explanation for its caller.
+func (w *verifier) verifyItem(text string) (checkedToken, Verdict, error) {
 	if text == "" {
-		return checkedToken{}, errs.Errorf(errs.BadRequest, "missing token to verify")
+		return checkedToken{}, Verdict{}, errs.Errorf(errs.BadRequest, "missing token to verify")
 	}
 	t, err := w.verify(text)
 	if err != nil {
-		return t, err
+		return t, Verdict{}, err
 	}
-	if *out = t.verdict(); !out.Active {
+
+	verdict := t.verdict()
+	if !verdict.Active {
 		w.hintAtVerdict(text, &t)
 		hintEncrypted(w.c, text, t.reason)
 	}
 	if w.explain {
-		out.Checks = w.explainSigned(text, &t)
+		verdict.Checks = w.explainSigned(text, &t)
 	}
-	return t, nil
+	return t, verdict, nil
 }
 
 // verdict returns what the caller learns of a checked token.
@@ -283,44 +298,82 @@ func (t *checkedToken) verdict() Verdict {
 	}
 	v := Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw, Bound: t.boundKey() != ""}
 	if t.foreign != nil {
-		v.Subject, v.ClientID = t.local(t.claims.Subject), t.local(t.claims.ClientID)
+		v.Subject = t.withPrefix(t.claims.Subject)
+		v.ClientID = t.withPrefix(t.claims.ClientID)
 	}
 	return v
 }
 
-// ofOneItem reports whether a translated error leaves the other items of a batch unaffected.
-func ofOneItem(err error) bool {
+// affectsOneItem reports whether a translated error leaves the other items of a batch unaffected.
+func affectsOneItem(err error) bool {
 	return translate.Outcome(err) == audit.OutcomeRefused || errors.Is(err, errs.IssuerUnavailable)
 }
 
-// batch checks the tokens in order. Each item gets its own error.
-func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) error {
-	a.Record.Items = len(tokens)
-	audited, bad := make([]audit.ItemHash, len(tokens)), 0
-	w.keyWait = keysource.NewBudget(batchKeyWait)
+// verifyBatch checks the tokens in order. Each item gets its own error, but a failure of the node fails the whole
+// batch.
+func (w *verifier) verifyBatch(a *gate.Admission, tokens []string) ([]Verdict, error) {
 	defer w.c.ReleaseCPU()
+	w.keyWait = keysource.NewBudget(batchKeyWait)
+
+	a.Record.Alg = string(w.issuer.CurrentAlg())
+	a.Record.Items = len(tokens)
+	verdicts := make([]Verdict, 0, len(tokens))
+	audited := make([]audit.ItemHash, 0, len(tokens))
+	inactive := 0
+
 	var stopped error
 	for n, text := range tokens {
-		if stopped = w.c.NextItem(a, n); stopped != nil {
-			audited = audited[:n]
+		stopped = w.c.NextItem(a, n)
+		if stopped != nil {
 			break
 		}
-		t, err := w.verdict(text, &out[n])
-		if err = translate.Error(err); err != nil {
-			if !ofOneItem(err) {
-				return err // the node's failure, not this token's, so abort the batch
-			}
-			out[n] = Verdict{Err: err}
+
+		t, verdict, err := w.verifyItem(text)
+		verdict.Err = translate.Error(err)
+		if verdict.Err != nil && !affectsOneItem(verdict.Err) {
+			return nil, verdict.Err
 		}
-		audited[n] = audit.ItemHash{Index: n, Input: w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(text)), JTI: t.jti(), KeyVersion: t.number(), Code: errs.Code(err)}
+		verdicts = append(verdicts, verdict)
+
+		item := audit.ItemHash{
+			Index:      n,
+			Input:      w.s.hashOfToken(w.issuer, []byte(text)),
+			JTI:        t.jti(),
+			KeyVersion: t.number(),
+			Code:       errs.Code(verdict.Err),
+		}
 		if t.reason != jose.ReasonNone {
-			audited[n].Code = string(t.reason)
-			bad++
+			item.Code = string(t.reason)
+			inactive++
 		}
+		audited = append(audited, item)
 	}
-	if bad > 0 {
-		a.Note("not_active", fmt.Sprint(bad))
+
+	if inactive > 0 {
+		a.Note("not_active", fmt.Sprint(inactive))
 	}
 	recordItems(w.c, a, audited)
-	return stopped
+	return verdicts, stopped
+}
+
+// record describes a checked token in the audit record. text is the token as it was presented.
+func (w *verifier) record(a *gate.Admission, text string, t *checkedToken) {
+	r := &a.Record
+	r.Input = w.s.hashOfToken(w.issuer, []byte(text))
+	r.KID = t.kid()
+	r.KeyVersion = t.number()
+	r.JTI = t.jti()
+
+	switch {
+	case t.version != nil:
+		r.Alg = w.issuer.AlgOf(t.version)
+	case t.foreign != nil && t.verified: // the record's own kid names only Signet's keys
+		r.Alg = string(t.token.Header.Alg)
+		a.Note("foreign_kid", t.token.Header.KID)
+	default:
+		r.Alg = string(w.issuer.CurrentAlg())
+	}
+	if t.reason != jose.ReasonNone {
+		a.Note("reason", string(t.reason))
+	}
 }
