@@ -53,7 +53,7 @@ type ApprovalRule struct {
 }
 
 // ApprovalRequest is the body of POST :mount/keys/:name/approvals. It needs exactly one of `digests`, `signatures`,
-// `rule`, and `remove_rule`. The response data is [Approval].
+// `rule`, `remove_rule`, and `next_kid`. The response data is [Approval].
 type ApprovalRequest struct {
 	// Why you are asking, in one line of up to 256 bytes. Approvers and the audit log show it.
 	Reason String `json:"reason,omitzero" api:"required"`
@@ -67,6 +67,8 @@ type ApprovalRequest struct {
 	Rule *ApprovalRuleRequest `json:"rule,omitzero"`
 	// Ask to remove the key's approval rule.
 	RemoveRule Bool `json:"remove_rule,omitzero"`
+	// Ask to adopt the device key with this key ID as the key's next version. A dry run of the adoption shows the ID.
+	NextKID String `json:"next_kid,omitzero"`
 }
 
 // ApprovalDecisionRequest is the body of a request to approve, deny, or cancel. The response data is [Approval].
@@ -120,6 +122,8 @@ type Approval struct {
 	// With `changes_requester`, the settings of the auth method and the role that `rule` pins. It is absent from lists,
 	// and while the current settings differ from the pinned ones.
 	RequesterSettings map[string]string `json:"requester_settings,omitempty"`
+	// The key ID of the device key that is to become the key's next version.
+	NextKID string `json:"next_kid,omitzero"`
 
 	Required  int                `json:"required"`          // The number of approvals that the request needs.
 	Approvals []ApprovalDecision `json:"approvals"`         // The approvals so far, oldest first.

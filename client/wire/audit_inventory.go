@@ -29,6 +29,9 @@ type AuditKeyDetails struct {
 	Usage KeyUsage `json:"usage,omitzero"` // How the key was used, if the request has the `usage` parameter.
 	// With `usage=versions`, the key's versions that haven't been trimmed, oldest first.
 	Versions []AuditKeyVersion `json:"versions,omitzero"`
+
+	Device    string `json:"device,omitzero"`     // The device that stores the current version, if Signet doesn't.
+	DeviceKey string `json:"device_key,omitzero"` // The label of the key in the device.
 }
 
 // AuditKeyVersion is one version of a key in the inventory.
@@ -37,6 +40,9 @@ type AuditKeyVersion struct {
 	State   string    `json:"state"`   // The version's state.
 	Created time.Time `json:"created"` // When the version was created.
 	Usage   KeyUsage  `json:"usage"`   // How the version was used.
+
+	Device    string `json:"device,omitzero"`     // The device that stores the private key, if Signet doesn't.
+	DeviceKey string `json:"device_key,omitzero"` // The label of the key in the device.
 }
 
 // KeyUsage says whether a key or a key version handled successful requests in a period.

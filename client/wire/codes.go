@@ -235,6 +235,9 @@ const (
 	// IssuerUnavailable (503): the token couldn't be verified, because the node can't fetch the keys of the foreign
 	// issuer (an external identity provider). Retry the request.
 	IssuerUnavailable Code = "issuer_unavailable"
+	// DeviceUnavailable (503): the key is in a device, such as an HSM, that this node can't use right now. No signature
+	// was released. Use another node, or run `signet device status` to see the cause.
+	DeviceUnavailable Code = "device_unavailable"
 	// ClientLeft (503): the client disconnected during a batch, or while its request waited for CPU time.
 	// Retry the request.
 	ClientLeft Code = "client_left"
@@ -275,7 +278,8 @@ func Codes() []Code {
 		AlreadyInitialized, NotInitialized, SealUnavailable,
 		ShareEncoding, ShareLength, ShareDamaged, ShareForeign, ShareGeneration, ShareIndex, ShareWrong, ShareRepeated,
 		CeremonyRunning, CeremonyNonce,
-		Sealed, NoLeader, NotAdmitted, NoLease, AuditUnavailable, AuditContradicted, StorageFull, Overloaded, IssuerUnavailable, ClientLeft, RateLimited,
+		Sealed, NoLeader, NotAdmitted, NoLease, AuditUnavailable, AuditContradicted, StorageFull, Overloaded, IssuerUnavailable,
+		DeviceUnavailable, ClientLeft, RateLimited,
 		OutcomeUnknown, IdempotencyMismatch, IdempotencySpent, Internal,
 	}
 }
@@ -284,7 +288,7 @@ func Codes() []Code {
 // later. Such a request is safe to retry even without an idempotency key.
 func (c Code) NothingHappened() bool {
 	switch c {
-	case Sealed, NoLeader, NoLease, AuditUnavailable, StorageFull, Overloaded, RateLimited:
+	case Sealed, NoLeader, NoLease, AuditUnavailable, StorageFull, Overloaded, DeviceUnavailable, RateLimited:
 		return true
 	default:
 		return false

@@ -18,8 +18,8 @@ type WrappingKey struct {
 	PublicKey string `json:"public_key"` // The 4096-bit RSA public key for wrapping keys that you import, in PEM. It never changes.
 }
 
-// KeyImportRequest is the body of POST :mount/keys/:name/import. It needs either `ciphertext` or `public_key`, and the
-// name must be unused. The response data is [KeyData].
+// KeyImportRequest is the body of POST :mount/keys/:name/import. It needs `ciphertext`, `public_key`, or `device`, and
+// the name must be unused. The response data is [KeyData].
 type KeyImportRequest struct {
 	KeyImport
 	// The type of the key. The type `ml-dsa` also needs `parameter_set`.
@@ -44,10 +44,18 @@ type KeyImportRequest struct {
 	//
 	// A server before 0.7.0 ignores this field with a warning.
 	JWTKID String `json:"jwt_kid,omitzero"`
+
+	// The name of the device, such as an HSM, that contains the key. Use it with `device_key`, instead of `ciphertext`.
+	// It requires the `sudo` capability on `sys/devices/NAME`.
+	Device String `json:"device,omitzero"`
+	// The label of the key in the device. Each device key can be adopted only once.
+	DeviceKey String `json:"device_key,omitzero"`
+	// Check that the device key can be adopted, without adopting it. It requires `device`.
+	DryRun Bool `json:"dry_run,omitzero"`
 }
 
-// KeyImportVersionRequest is the body of POST :mount/keys/:name/import_version. It needs either `ciphertext` or
-// `public_key`. The response data is [KeyData].
+// KeyImportVersionRequest is the body of POST :mount/keys/:name/import_version. It needs `ciphertext`, `public_key`,
+// or `device`. The response data is [KeyData].
 type KeyImportVersionRequest struct {
 	KeyImport
 	// An existing version that has only a public key, if `ciphertext` contains its private key.
@@ -58,4 +66,12 @@ type KeyImportVersionRequest struct {
 	//
 	// A server before 0.7.0 ignores this field with a warning.
 	JWTKID String `json:"jwt_kid,omitzero"`
+
+	// The name of the device, such as an HSM, that contains the key. Use it with `device_key`, instead of `ciphertext`.
+	// It requires the `sudo` capability on `sys/devices/NAME`.
+	Device String `json:"device,omitzero"`
+	// The label of the key in the device. Each device key can be adopted only once.
+	DeviceKey String `json:"device_key,omitzero"`
+	// Check that the device key can be adopted, without adopting it. It requires `device`.
+	DryRun Bool `json:"dry_run,omitzero"`
 }

@@ -40,12 +40,13 @@ type IssuerRequest struct {
 	Outbound Bool `json:"outbound,omitzero" api:"fixed"`
 }
 
-// IssuerImport is an existing private key for an issuer, wrapped in the same way as an imported transit key.
+// IssuerImport is an existing private key for an issuer. It needs either `ciphertext`, which is wrapped in the same way
+// as an imported transit key, or `device` and `device_key`.
 //
 // See [KeyImport] for the format.
 type IssuerImport struct {
 	// The wrapped key, in base64. Wrap it with the key from `transit/wrapping_key`.
-	Ciphertext Bytes `json:"ciphertext,omitzero" api:"required"`
+	Ciphertext Bytes `json:"ciphertext,omitzero"`
 	// The hash function that was used for RSA-OAEP.
 	HashFunction String `json:"hash_function,omitzero" default:"SHA256" enum:"SHA1 SHA224 SHA256 SHA384 SHA512"`
 	// The key ID, by default the key's thumbprint (RFC 7638). Keep the key's existing ID so that tokens signed before
@@ -58,6 +59,14 @@ type IssuerImport struct {
 
 	// The key's certificate chain in PEM, leaf first. Only an outbound issuer accepts it.
 	Certificate String `json:"certificate,omitzero"`
+
+	// The name of the device, such as an HSM, that contains the key. Use it with `device_key`, instead of `ciphertext`.
+	// It requires the `sudo` capability on `sys/devices/NAME`.
+	Device String `json:"device,omitzero"`
+	// The label of the key in the device. Each device key can be adopted only once.
+	DeviceKey String `json:"device_key,omitzero"`
+	// Check that the device key can be adopted, without adopting it. It requires `device`.
+	DryRun Bool `json:"dry_run,omitzero"`
 }
 
 // IssuerRotation is the schedule for rotating an issuer's key.
@@ -102,6 +111,9 @@ type IssuerData struct {
 	Documents IssuerDocuments `json:"documents"`
 	// Whether the issuer signs tokens for a third-party API.
 	Outbound bool `json:"outbound,omitzero"`
+
+	// The device key that the request adopted, or would adopt in a dry run. Other responses omit it.
+	Adoption *DeviceAdoption `json:"adoption,omitzero"`
 }
 
 // IssuerVersion is one version of an issuer's key. Times that are unknown or don't apply are absent.
@@ -125,6 +137,9 @@ type IssuerVersion struct {
 	// The `iss` claim of the version's tokens, if it overrides that of an outbound issuer.
 	Issuer            string    `json:"issuer,omitzero"`
 	CertificateExpiry time.Time `json:"certificate_expiry,omitzero"` // When the version's certificate expires, if it has one.
+
+	Device    string `json:"device,omitzero"`     // The device that stores the private key, if Signet doesn't.
+	DeviceKey string `json:"device_key,omitzero"` // The label of the key in the device.
 }
 
 // IssuerVersionRequest stores the details that a third party has on record for a key version of an outbound issuer.

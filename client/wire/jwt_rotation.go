@@ -12,6 +12,9 @@ type RotationData struct {
 	ActiveAt       time.Time       `json:"active_at,omitzero"`       // When the pending version starts signing.
 	NextRotation   time.Time       `json:"next_rotation,omitzero"`   // When the next automatic rotation publishes a version.
 	Timeline       []RotationEvent `json:"timeline"`                 // The past and scheduled events, oldest first.
+
+	// The device key that the request adopted, or would adopt in a dry run. Other responses omit it.
+	Adoption *DeviceAdoption `json:"adoption,omitzero"`
 }
 
 // RotateIssuerRequest adds a new version of an issuer's key.
@@ -54,6 +57,7 @@ type RotationEvent struct {
 	Expected bool   `json:"expected,omitzero"` // Whether the event is in the future. It can be slightly late, but never early.
 	Imported bool   `json:"imported,omitzero"` // Whether the private key was generated outside Signet.
 	Alg      string `json:"alg,omitzero"`      // The version's algorithm. It is absent if the version doesn't exist yet.
+	Device   string `json:"device,omitzero"`   // The device that stores the private key, if Signet doesn't.
 }
 
 // CompromiseRequest permanently marks a version of an issuer's key as compromised.
@@ -83,6 +87,9 @@ type CompromiseData struct {
 	NextUnknown bool         `json:"next_unknown"`
 	Profiles    []string     `json:"profiles"` // The profiles whose tokens may be affected.
 	Rotation    RotationData `json:"rotation"` // The current rotation schedule.
+
+	// Whether the issuer can't sign afterward until you adopt another device key, because Signet can't generate one.
+	NeedsDeviceKey bool `json:"needs_device_key,omitzero"`
 }
 
 // VersionStateRequest changes the state of a key version. Select a transit key's version by number, and an issuer's

@@ -46,7 +46,9 @@ func (v KeyVersionSummary) MarshalJSONTo(enc *jsontext.Encoder) error {
 		State        string    `json:"state"`
 		PublicOnly   bool      `json:"public_only,omitzero"`
 		JWTKID       string    `json:"jwt_kid,omitzero"`
-	}{v.Name, v.CreationTime, v.KID, v.State, v.PublicOnly, v.JWTKID})
+		Device       string    `json:"device,omitzero"`
+		DeviceKey    string    `json:"device_key,omitzero"`
+	}{v.Name, v.CreationTime, v.KID, v.State, v.PublicOnly, v.JWTKID, v.Device, v.DeviceKey})
 }
 
 // UnmarshalJSON accepts an object or a Unix time.

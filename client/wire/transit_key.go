@@ -178,6 +178,9 @@ type KeyData struct {
 	// The state and encryption count of each version in `keys`. It is returned only when you read a key, and earlier
 	// releases omit it.
 	VersionInfo map[string]KeyVersionInfo `json:"version_info,omitzero"`
+
+	// The device key that the request adopted, or would adopt in a dry run. Other responses omit it.
+	Adoption *DeviceAdoption `json:"adoption,omitzero"`
 }
 
 // KeyVersionInfo has the details of a key version that Vault doesn't report. The counts are present only for AES-GCM
@@ -235,6 +238,9 @@ type KeyVersion struct {
 	// The `kid` that the version had before it was imported. If it is present, use it instead of `kid` in JWT headers
 	// and in your JWKS. It is only a label: audit records and receipts use `kid`.
 	JWTKID string
+
+	Device    string // The device that stores the private key, if Signet doesn't.
+	DeviceKey string // The label of the key in the device.
 }
 
 // keyVersionObject is the JSON form of an asymmetric version.
@@ -247,6 +253,8 @@ type keyVersionObject struct {
 	State            string    `json:"state"`
 	PublicOnly       bool      `json:"public_only,omitzero"`
 	JWTKID           string    `json:"jwt_kid,omitzero"`
+	Device           string    `json:"device,omitzero"`
+	DeviceKey        string    `json:"device_key,omitzero"`
 }
 
 // ErrWantKeyVersion is returned for a version that is neither number nor object.

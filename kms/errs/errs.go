@@ -38,6 +38,7 @@ var (
 	NoLease             = New(http.StatusServiceUnavailable, wire.NoLease, "this node may be behind the cluster, so it can't handle requests until it hears from the leader; try again shortly, or use another node")
 	AuditUnavailable    = New(http.StatusServiceUnavailable, wire.AuditUnavailable, "the audit log cannot be written, so this node rejects requests")
 	AuditContradicted   = New(http.StatusConflict, wire.AuditContradicted, "the audit log doesn't match its signed checkpoint")
+	DeviceUnavailable   = New(http.StatusServiceUnavailable, wire.DeviceUnavailable, "this node can't use the key's device; run 'signet device status' to see why")
 	ClientLeft          = New(http.StatusServiceUnavailable, wire.ClientLeft, "the client disconnected before the request finished; the remaining work was skipped")
 	Busy                = New(http.StatusServiceUnavailable, wire.Overloaded, "the node is busy; nothing was done, try again shortly")
 	StorageFull         = New(http.StatusServiceUnavailable, wire.StorageFull, "the disk of the data directory is almost full; nothing was written")
