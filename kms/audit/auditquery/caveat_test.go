@@ -46,6 +46,7 @@ func TestAnswerUnderRules1IsCompleteButWarnsWhereItMayDiffer(t *testing.T) {
 			p := &part{position: new(position), answer: &answer{Rules: rules, Hits: []search.Hit{hit}}}
 			f := &fanout{call: new(node.Call), query: q, filter: q.Filter, parts: []*part{p}}
 			f.warnOfRules1()
+			f.warnOfMissingRoles(t.Context())
 			warnings, caveats := f.call.Warned(), f.caveatsOfPage(false)
 			if caveats != nil || (warnings != nil) != (want && rules == 1) {
 				t.Errorf("%s, rules %d: warnings %q, caveats %q", text, rules, warnings, caveats)

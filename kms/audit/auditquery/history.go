@@ -44,7 +44,7 @@ type historyCursor struct {
 // History returns one page of the changes to a policy, a role, or another object that grants access, newest first.
 // Capabilities and errors are as for Search.
 func (s *Service) History(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditHistory, err error) {
-	err = s.run(c, operationHistory, rawQuery, func(f *fanout) {
+	err = s.run(ctx, c, operationHistory, rawQuery, func(f *fanout) {
 		h := &history{subject: f.query.History, historyCursor: &f.cursor.History}
 		h.kind = objectKinds[h.Kind]
 

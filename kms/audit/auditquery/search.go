@@ -27,7 +27,7 @@ const followInterval = time.Second
 // Search returns one page of matching records. docs/audit-search.md describes the query string. It
 // requires read and sudo. Errors: errs.BadRequest, errs.RateLimited, errs.Busy.
 func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditRecords, err error) {
-	err = s.run(c, operationSearch, rawQuery, func(f *fanout) {
+	err = s.run(ctx, c, operationSearch, rawQuery, func(f *fanout) {
 		if !f.resolveDescendants(ctx, &out.AuditCoverage) {
 			return
 		}
@@ -51,7 +51,7 @@ func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (ou
 
 // Count returns one page of totals. Capabilities and errors are as for Search.
 func (s *Service) Count(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditCounts, err error) {
-	err = s.run(c, operationCount, rawQuery, func(f *fanout) {
+	err = s.run(ctx, c, operationCount, rawQuery, func(f *fanout) {
 		if !f.resolveDescendants(ctx, &out.AuditCoverage) {
 			return
 		}
@@ -68,7 +68,7 @@ func (s *Service) Count(ctx context.Context, c *node.Call, rawQuery string) (out
 }
 
 // run checks policy, parameters and limits, calls ask, and records the request.
-func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout)) error {
+func (s *Service) run(ctx context.Context, c *node.Call, operation, rawQuery string, ask func(*fanout)) error {
 	return s.node.Read(c, node.Operation{Name: operation, Need: needed}, func(a *gate.Admission) error {
 		q, err := parseFor(operation, rawQuery)
 		if err != nil {
@@ -99,6 +99,7 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		if q.after == "" {
 			f.explainFilters()
 			f.warnOfRules1()
+			f.warnOfMissingRoles(ctx)
 		}
 		return nil
 	})
