@@ -19,9 +19,10 @@ import (
 
 const (
 	defaultUsagePeriod = 90 * 24 * time.Hour
-	maxUsedKeys        = 1_000_000   // names in one count, including those of deleted keys
-	maxPaused          = 16          // unfinished counts that a node keeps
-	pauseTime          = time.Minute // how long it keeps each of them
+	maxUsedKeys        = 1_000_000     // names in one count, including those of deleted keys
+	maxPaused          = 16            // unfinished counts that a node keeps
+	maxPausedPerFamily = maxPaused / 2 // those of related tokens; see access.Family
+	pauseTime          = time.Minute   // how long it keeps each of them
 )
 
 // usageCount is a count of key usage, which can take several requests.
@@ -68,7 +69,8 @@ func (s *Service) inventoryWithUsage(ctx context.Context, c *node.Call, q *inven
 		out.Usage.Next = id.cursor
 		out.Usage.Percent = count.percent
 		out.Usage.Nodes = slices.Clone(out.Usage.Nodes) // the next request changes them
-		return wire.AuditInventory{Time: out.Time, Usage: out.Usage}, s.paused.put(id, count)
+		family := placeOf(c, false).family
+		return wire.AuditInventory{Time: out.Time, Usage: out.Usage}, s.paused.put(id, family, count)
 	}
 
 	former, err := s.formerLogsOf(c, q, out.Usage.From)
@@ -174,6 +176,7 @@ type pausedCounts struct {
 
 type pausedCount struct {
 	count  *usageCount
+	family string
 	expiry *time.Timer
 }
 
@@ -191,16 +194,26 @@ func (p *pausedCounts) take(id countID) *usageCount {
 }
 
 // put never evicts another count, because counts that keep restarting each other would never finish.
-func (p *pausedCounts) put(id countID, count *usageCount) error {
+func (p *pausedCounts) put(id countID, family string, count *usageCount) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
+	related := 0
+	for _, other := range p.counts {
+		if other.family == family {
+			related++
+		}
+	}
+	if related >= maxPausedPerFamily {
+		return errs.Errorf(errs.Busy, "your token and related tokens have %d unfinished counts of key usage, "+
+			"which is their limit; retry in a minute", related)
+	}
 	if len(p.counts) >= maxPaused {
 		return errs.Errorf(errs.Busy, "this node has %d unfinished counts of key usage; retry in a minute", maxPaused)
 	}
 	if p.counts == nil {
 		p.counts = map[countID]pausedCount{}
 	}
-	p.counts[id] = pausedCount{count: count, expiry: time.AfterFunc(pauseTime, func() { p.take(id) })}
+	p.counts[id] = pausedCount{count: count, family: family, expiry: time.AfterFunc(pauseTime, func() { p.take(id) })}
 	return nil
 }
