@@ -77,6 +77,7 @@ var terminalText = map[place]map[string]string{
 		"DOES NOT COUNT":  "WHY IT DOESN'T APPLY",
 		"ITS BYTES":       "TOKEN BYTES",
 		"MADE BY":         "CREATED BY",
+		"LAST_USED":       "LAST USED",
 	},
 	inValue: {
 		"no, it signs at once":                     "none",
