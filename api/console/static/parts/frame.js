@@ -5,7 +5,7 @@ import { Icon, Logo } from "./icon.js";
 import { Keyboard, useCommands } from "./keyboard.js";
 import { useStored } from "./storage.js";
 import { Text, visible } from "./text.js";
-import { relative } from "./time.js";
+import { relative, useNow } from "./time.js";
 
 // The links are relative to /ui/, so that a proxy may put a prefix before it.
 const sections = [
@@ -43,6 +43,12 @@ function Navigation({ section, badges }) {
 export const Avatar = ({ name }) => html`
   <span class="avatar" aria-hidden="true">${/[a-z\d]/i.exec(name)?.[0].toUpperCase()}</span>`;
 
+// A time in the past isn't shown, because the session continues if its token was renewed elsewhere.
+function SessionEnd({ time }) {
+  const millisecondsLeft = Date.parse(time) - useNow();
+  return millisecondsLeft > 2000 && html`<p class="wide-only">Session ends ${relative(time)}</p>`;
+}
+
 function Account({ onLogOut }) {
   const session = useStored("session");
   if (!session) return html`<div><p class="wide-only">Not logged in</p><a href="./#/login">Log in</a></div>`;
@@ -50,7 +56,7 @@ function Account({ onLogOut }) {
     <${Avatar} name=${session.name} />
     <div>
       <b class="wide-only" title=${visible(session.name)}><bdi>${visible(session.name)}</bdi></b>
-      <p class="wide-only">Session ends ${relative(session.ends_at)}</p>
+      <${SessionEnd} time=${session.ends_at} />
       ${onLogOut ? html`<${Button} kind="link" onClick=${onLogOut}>Log out<//>`
         : html`<a href="./#/overview">Your session</a>`}
     </div>`;
