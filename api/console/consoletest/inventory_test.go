@@ -82,3 +82,19 @@ path "transit/keys/forbidden" { capabilities = ["deny"] }`)
 	p.Await("mine Ed25519 Manual hidden", "Needs read and sudo on sys/audit/inventory")
 	p.check("keys-of-mount")
 }
+
+func TestLastUseNeedsNoInventory(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	n.Must("transit/keys/busy", nil)
+	n.Must("transit/keys/idle", nil)
+	n.Must("transit/encrypt/busy", object{"plaintext": "aGk="})
+	n.Policy("counter", `
+path "transit/keys/*"  { capabilities = ["list", "read"] }
+path "sys/audit/count" { capabilities = ["read", "sudo"] }`)
+
+	p := logIn(t, n, n.NewToken("counter"), "#/keys")
+	p.Until(`/busy.*(Just now|ago).*idle.*None found in 7 days/.test(document.querySelector("main").textContent)`)
+	p.Click("busy")
+	p.Until(`/Last used(Just now|\d+ minutes? ago)/.test(document.querySelector("main").textContent)`)
+}

@@ -27,11 +27,12 @@ async function countSince(from, period, { timed, ...filters }, signal) {
  * Counts once. The data is { groups, from, period, missing }, where `missing` has
  * a sentence for each reason why the counts may be too low. With `timed`, a query's groups are split by the period's steps.
  */
-export function useCounts(period, query) {
+export function useCounts(period, ...queries) {
   return usePermitted(["sys/audit/count", "read", "sudo"], async (signal) => {
     const from = (Math.floor(now() / period.step) - period.length + 1) * period.step;
-    return { ...await countSince(from, period, query, signal), from, period };
-  }, [query]);
+    const all = await Promise.all(queries.map((query) => countSince(from, period, query, signal)));
+    return { groups: all.flatMap((one) => one.groups), missing: all.flatMap((one) => one.missing), from, period };
+  }, [queries]);
 }
 
 export const requestsIn = (groups) => groups.reduce((sum, group) => sum + group.requests, 0);

@@ -73,6 +73,19 @@ export function lastUsed(usage, days = defaultDays) {
   return usage.status === "unused" ? `Not in ${days} days` : "Unknown";
 }
 
+/**
+ * Like lastUsed, for a caller who can count records but can't read the inventory. It never calls a key unused.
+ * @param {Fields | undefined} counts The data of useCounts.
+ * @param {Fields[]} [groups] The key's successful uses among them.
+ */
+export function lastCounted(counts, groups = []) {
+  if (!counts) return "Not checked";
+  if (!groups.length) return counts.missing.length ? "Unknown" : `None found in ${counts.period.length} days`;
+
+  const { last, requests } = groups.reduce((a, b) => Date.parse(a.last) > Date.parse(b.last) ? a : b);
+  return lastUsed({ status: "used", requests, last });
+}
+
 /** @param {{ of: Count }} props */
 export const Counting = ({ of }) => html`
   <span class="muted" aria-busy="true">Counting usage…${of.percent > 0 && ` ${of.percent}%`}</span>`;

@@ -110,7 +110,8 @@ function Page({ info: key, mount, at, crumb, reload }) {
       <div class="column">
         ${key.supports_signing && html`<${PublicKey} info=${key} versions=${versions} />`}
         <${KeyUsage} counts=${counts} mount=${mount} name=${name} />
-        <${KeyDetails} info=${key} mount=${mount} usage=${used.usage} onEdit=${!edit.lacks && edit.run} />
+        <${KeyDetails} info=${key} mount=${mount} usage=${used.usage} counts=${counts.data}
+          onEdit=${!edit.lacks && edit.run} />
         ${key.approval_rule && html`
           <${Section} title="Approval rule"
             tools=${html`<a href=${href("approvals", { mount, key: name })}>View requests</a>`}>

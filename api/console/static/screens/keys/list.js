@@ -2,12 +2,15 @@
 import { Loaded, Needs, usePermitted } from "../../parts/actions.js";
 import { get, path } from "../../parts/api.js";
 import { verbatim } from "../../parts/controls.js";
+import { lastWeek, useCounts } from "../../parts/counts.js";
 import { Heading } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
+import { lastCounted } from "../../parts/inventory.js";
 import { Choice, Nothing, Tabs } from "../../parts/layout.js";
 import { Deleted, Find, Pages, Restored, useListing } from "../../parts/listing.js";
 import { go, href } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
+import { Incomplete } from "../../parts/usage.js";
 import { AddKey } from "./create.js";
 import { rotationOf, statusOf, tagsOf, versionsOf } from "./describe.js";
 import { GrantedKeys } from "./granted.js";
@@ -22,7 +25,23 @@ const views = new Map([
   ["deleted", ["Deleted"]],
 ]);
 
-const columns = [...basicColumns, { title: "Rotation", label: "Rotation", cell: rotationOf }];
+/**
+ * Counts the uses of each key. Requests to issuers also use keys of transit/, to encrypt their JWTs. Each query names
+ * its mount, because only then does the server report that the mount has moved.
+ */
+function useKeyCounts(mount) {
+  const query = { outcome: "ok", mount, by: "mount,key,fields.encrypted_key" };
+  return useCounts(lastWeek, query, ...mount === "transit" ? [{ ...query, mount: "jwt" }] : []);
+}
+
+function columnsOf(mount, counts) {
+  const columns = [...basicColumns, { title: "Rotation", label: "Rotation", cell: rotationOf }];
+  if (!counts) return columns;
+
+  const uses = Map.groupBy(counts.groups, ({ values: [at, key, encrypting] }) => at === mount ? key : encrypting);
+  const cell = (key) => lastCounted(counts, uses.get(key.name));
+  return [...columns, { title: "Last used", label: "Last used", look: "number", cell }];
+}
 
 /** Returns the paths of the transit engines in the data of sys/mounts. */
 export const transitMounts = (mounts) =>
@@ -50,6 +69,8 @@ export function KeyList({ mount, filters, granted, lacksInventory }) {
   const at = path`${mount.split("/")}/keys`, view = views.has(filters.show) ? filters.show : "";
   const filtered = view || filters.owner || filters.tag;
   const listing = useListing(at, filters, filtered || filters.sort ? 1000 : 100);
+  const counts = useKeyCounts(mount);
+  const columns = columnsOf(mount, counts.data);
   const keys = (listing.data ?? []).filter(({ info }) => !info?.issuer)
     .map(({ name, info }) => ({ name, ...info, ...info && statusOf(info) }));
   const matching = keys.filter((key) =>
@@ -82,12 +103,13 @@ export function KeyList({ mount, filters, granted, lacksInventory }) {
         </div>
         ${listing.lacks ? html`<${GrantedKeys} keys=${granted} find=${filters.find} lacks=${listing.lacks} />` : html`
           ${suspended && html`<${Restored} mount=${mount} />`}
+          <${Incomplete} of=${[counts]} />
           <${Loaded} from=${listing}>${table}<//>
           <${Pages} screen="keys" filters=${filters} listing=${listing} />
           <p class="small muted">
             ${(filtered || filters.sort) && !whole && "Filters and sorting cover only the keys on this page that you can read. "}
             Keys that sign JWTs are under <a href=${href("issuers")}>Issuers</a>.
-            ${" "}Usage and export aren't available. <${Needs} lacks=${lacksInventory} />
+            ${" "}The full inventory and its export aren't available. <${Needs} lacks=${lacksInventory} />
           </p>`}
       </div>`}`;
 }

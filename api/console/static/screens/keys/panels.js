@@ -3,7 +3,7 @@ import { Loaded } from "../../parts/actions.js";
 import { Button, CopyButton, Section, download } from "../../parts/controls.js";
 import { lastMonth, rankedBy } from "../../parts/counts.js";
 import { html, useState } from "../../parts/html.js";
-import { lastUsed } from "../../parts/inventory.js";
+import { lastCounted, lastUsed } from "../../parts/inventory.js";
 import { Choice } from "../../parts/layout.js";
 import { href } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
@@ -56,12 +56,13 @@ export const KeyUsage = ({ counts, mount, name }) => html`
     <//>
   <//>`;
 
-export function KeyDetails({ info: key, mount, usage, onEdit }) {
+export function KeyDetails({ info: key, mount, usage, counts, onEdit }) {
+  const used = usage ? lastUsed(usage) : lastCounted(counts, withOutcome(counts?.groups ?? [], "ok"));
   const type = [typeName(key), key.derived && "derived", key.convergent_encryption && "convergent"];
   return html`
     <${Section} title="Details" tools=${onEdit && html`<${Button} kind="link" onClick=${onEdit}>Edit<//>`}>
       <${Facts} rows=${[
-        ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", lastUsed(usage)],
+        ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", used],
         ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
         ["JWT key ID", key.keys[key.default_version]?.jwt_kid],
       ]} />
