@@ -20,6 +20,7 @@ type failover struct {
 
 	attempts      int           // attempts made so far
 	reconnects    int           // immediate retries on a new connection to the only address
+	deviceErrors  int           // attempts that failed with wire.DeviceUnavailable
 	rounds        int           // completed rounds; a round is one pass over the nodes
 	tried         []bool        // tried[i] is true if node i is skipped for the rest of this round
 	limited       []bool        // limited[i] is true if node i rate-limited the call
@@ -35,6 +36,10 @@ const noWait = time.Duration(-1)
 // maxReconnects limits a call's immediate retries. An HTTP proxy in front of a sealed node keeps the
 // client's connection open, so without a limit those retries would never end.
 const maxReconnects = 3
+
+// deviceAttempts is the default number of attempts for each node whose device is unavailable. It covers a restart of
+// the device's program. Nodes often share a device, so retrying until the deadline would only delay the error.
+const deviceAttempts = 4
 
 func (c *Client) newFailover(cl call) *failover {
 	n := len(c.nodes.all)
@@ -72,8 +77,13 @@ func (f *failover) begin() {
 // the required delay from [Error.RetryAfter].
 func (f *failover) next(err error, got *response) (time.Duration, bool) {
 	f.attempts++
+	if serverErr, ok := errors.AsType[*Error](err); ok && serverErr.Code == wire.DeviceUnavailable {
+		f.deviceErrors++
+	}
+
 	class := classify(f.cl, err)
-	if class == permanent || f.attempts >= f.maxAttempts() {
+	deviceStaysDown := f.c.retry.Attempts == 0 && f.deviceErrors >= deviceAttempts*len(f.tried)
+	if class == permanent || deviceStaysDown || f.attempts >= f.maxAttempts() {
 		return 0, false
 	}
 	if class == nodeSpecific && got != nil && got.reused && len(f.tried) == 1 && !f.cl.pinned && f.reconnects < maxReconnects {

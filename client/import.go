@@ -91,8 +91,8 @@ func (j JWT) Wrap(ctx context.Context, key []byte) (wire.KeyImport, error) {
 	return j.c.Transit("").Wrap(ctx, key)
 }
 
-// ImportKey creates a key from external key material wrapped by [Transit.Wrap], or from
-// req.PublicKey alone. It fails if the name is already in use.
+// ImportKey creates a key from external key material wrapped by [Transit.Wrap], from req.PublicKey alone, or from
+// a key in a device (see [Sys.Devices]). It fails if the name is already in use.
 func (t Transit) ImportKey(ctx context.Context, name string, req wire.KeyImportRequest) (wire.KeyData, error) {
 	return t.writeKey(ctx, req, name, "import")
 }
@@ -136,7 +136,7 @@ func (t Transit) RestoreKey(ctx context.Context, name string, req wire.KeyRestor
 	return t.keyData(ctx, call{method: http.MethodPost, path: path, body: req, mutates: true})
 }
 
-// RotateTo is like [JWT.Rotate], but rotates to an external key wrapped by [JWT.Wrap]. To create an
+// RotateTo is like [JWT.Rotate], but rotates to a device key, or to a key wrapped by [JWT.Wrap]. To create an
 // issuer with an external key, set Import in [wire.IssuerRequest].
 func (j JWT) RotateTo(ctx context.Context, issuer string, key wire.IssuerImport) (wire.RotationData, error) {
 	return j.rotate(ctx, wire.RotateIssuerRequest{Import: &key}, "jwt/rotate", issuer)

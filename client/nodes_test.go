@@ -62,6 +62,7 @@ func TestFailoverByResponse(t *testing.T) {
 		{"no leader", refuse(503, wire.NoLeader), true, true, true, false},
 		{"audit unavailable", refuse(503, wire.AuditUnavailable), true, true, true, false},
 		{"storage full", refuse(503, wire.StorageFull), true, true, false, false},
+		{"device unavailable", refuse(503, wire.DeviceUnavailable), true, true, false, false},
 		{"overloaded", refuse(503, wire.Overloaded), true, true, false, false},
 		{"rate limited", refuse(429, wire.RateLimited, "Retry-After", "60"), true, true, false, false},
 		{"outcome unknown", refuse(409, wire.OutcomeUnknown), false, true, false, false},

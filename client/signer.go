@@ -33,7 +33,7 @@ var (
 // Signer is a crypto.Signer backed by one version of a transit key. Use it wherever Go code expects
 // a private key (crypto/tls, crypto/x509); the private key stays on the server. It
 // is safe for concurrent use. Concurrent calls for a P-256 or Ed25519 key share batch requests, also
-// between the Signers of one [Client]; see [Config.NoCoalescing].
+// between the Signers of one [Client], unless the key is in a device; see [Config.NoCoalescing].
 //
 // A Signer keeps its version when the key is rotated, because Public must not change. Create a new
 // Signer to use the new version. To sign JWTs, use a [KeySet], which follows rotations.
@@ -51,6 +51,9 @@ type Signer struct {
 
 	// needsApproval allows a retry after an unknown outcome, because an approval counts each digest only once.
 	needsApproval bool
+
+	// inDevice keeps calls out of batches, because the server sends a batch's items to a device one at a time.
+	inDevice bool
 }
 
 // SignerOptions configures [Transit.Signer]. The zero value is usable.
@@ -106,6 +109,7 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 	return &Signer{
 		transit: t, key: key, version: version, kid: jwtKeyID(entry), public: public,
 		timeout: orDefault(opts.Timeout, t.c.timeout), context: opts.Context, needsApproval: data.ApprovalRule != nil,
+		inDevice: entry.Device != "",
 	}, nil
 }
 
@@ -129,6 +133,7 @@ func (t Transit) Signers(key wire.KeyData) (signers []*Signer) {
 			public:        public,
 			timeout:       t.c.timeout,
 			needsApproval: key.ApprovalRule != nil,
+			inDevice:      entry.Device != "",
 		})
 	}
 
@@ -170,6 +175,8 @@ func (s *Signer) Version() int { return s.version }
 // #1 v1.5 otherwise. For Ed25519, digest is the message itself, or its SHA-512 hash if opts names
 // SHA-512 (Ed25519ph). For ML-DSA, digest is the message itself, and opts is nil or crypto.Hash(0).
 //
+// For a key in a device, rsa.PSSSaltLengthAuto selects a salt as long as the hash, instead of the longest one.
+//
 // Sign returns [ErrSignerOptions] for options the server would reject, such as SHA-1. Other errors
 // come from [Transit.Sign].
 func (s *Signer) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
@@ -207,6 +214,9 @@ func (s *Signer) send(ctx context.Context, req wire.SignRequest, digest []byte) 
 		item.Context = wire.BytesOf([]byte(s.context))
 	}
 	asItem := &batchable{common: req, item: item, limit: batchLimitOf(s.public)}
+	if s.inDevice {
+		asItem.limit = slowKeyBatch
+	}
 	req.Input, req.Context = item.Input, item.Context
 	out, err := s.transit.sign(ctx, s.key, call{body: req, batchable: asItem, repeatable: s.needsApproval})
 	if err != nil {

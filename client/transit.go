@@ -175,7 +175,7 @@ func (t Transit) writeKey(ctx context.Context, req any, names ...string) (wire.K
 
 func (t Transit) keyData(ctx context.Context, cl call) (wire.KeyData, error) {
 	out, err := fetch[wire.KeyData](ctx, t.c, cl)
-	if err == nil && out.Name == "" {
+	if err == nil && out.Name == "" && out.Adoption == nil { // after a dry run, the key may not exist
 		err = cl.badResponse("missing key")
 	}
 	return out, err
