@@ -153,7 +153,8 @@ func (r *reader) settle(o, old *object) {
 			"%s is a public client, so set dpop_bound_access_tokens to true, "+
 				"or to false if you accept that stolen tokens can be used", o)
 	}
-	if old == nil {
+	deviceAgrees := r.checkDevice(o, old)
+	if !deviceAgrees || old == nil {
 		return
 	}
 	for _, name := range o.settings.differences(old.settings) {

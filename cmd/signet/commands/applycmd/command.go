@@ -125,7 +125,8 @@ auth methods, roles, policies, rate limits, and approval rules as HCL, or as
 JSON with -o json. Settings that have their default value are omitted.
 
 The output is not a backup, because it contains no key material or secrets. If
-you apply it to another cluster, that cluster generates new keys.`,
+you apply it to another cluster, that cluster generates new keys. Keys in an HSM
+are the exception: you must adopt them there first.`,
 		Args: cli.ExactArgs(),
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
@@ -142,7 +143,7 @@ you apply it to another cluster, that cluster generates new keys.`,
 			if o.closed {
 				closed = append(closed, o.String())
 			}
-			if o.imported {
+			if o.imported && o.settings["device"] == nil { // apply reports a missing device key by itself
 				imported = append(imported, o.String())
 			}
 		}

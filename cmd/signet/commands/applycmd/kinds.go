@@ -47,6 +47,12 @@ type mountSettings struct {
 type keySettings struct {
 	Create wire.KeyCreateRequest `json:",embed"`
 	Config wire.KeyConfigRequest `json:",embed"`
+	Device deviceSettings        `json:",embed"`
+}
+
+type issuerSettings struct {
+	Request wire.IssuerRequest `json:",embed"`
+	Device  deviceSettings     `json:",embed"`
 }
 
 type authSettings struct {
@@ -92,7 +98,7 @@ func undeclaredKinds() []*kind {
 		},
 		{block: "token_role", path: "auth/token/roles/NAME", request: wire.TokenRoleRequest{}, complete: completeTokenType},
 		{
-			block: "issuer", path: "jwt/issuers/NAME", request: wire.IssuerRequest{}, without: "import", kept: true,
+			block: "issuer", path: "jwt/issuers/NAME", request: issuerSettings{}, without: "import", kept: true,
 			complete: completeIssuer, read: readIssuer,
 		},
 		{

@@ -68,7 +68,7 @@ func completeKey(o *object, s settings) error {
 	if s.text("type") == wire.KeyHMAC {
 		s.setDefault("key_size", 32)
 	}
-	return nil
+	return checkDeviceRotation(s, "auto_rotate_period")
 }
 
 // errIssuersKey marks a key that is part of an issuer.
@@ -140,7 +140,7 @@ func completeIssuer(o *object, s settings) error {
 	if s.text("jwks_uri") == strings.TrimSuffix(s.text("issuer"), "/")+"/jwks.json" {
 		delete(s, "jwks_uri")
 	}
-	return nil
+	return checkDeviceRotation(s, "rotation.period")
 }
 
 // keyTypeFits reports whether an algorithm that is not RSA's has keys of that type.
