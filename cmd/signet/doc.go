@@ -8,6 +8,7 @@
 //	jwtcmd       jwt, issuer, profile
 //	authcmd      login, token, policy, quota, application, approle
 //	approvalcmd  approval, and the --ask flag of sign and agent
+//	devicecmd    device, and the flags that adopt a key from an HSM
 //	operatorcmd  operator, status, audit rotate
 //	auditcmd     audit search, tail, count, report
 //	applycmd     apply, export

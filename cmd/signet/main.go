@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/authcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/benchcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/jwtcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/mountcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/offline"
@@ -84,7 +85,7 @@ func newRootCommand(c *cli.Env) *cobra.Command {
 
 	add(groupUse, transitcmd.CryptoCommands(c)...)
 	add(groupUse, agentcmd.NewCommand(c), pgpcmd.NewCommand(c))
-	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c))
+	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), devicecmd.NewCommand(c))
 	add(groupJWT, jwt, jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c))
 	add(groupJWT, jwtcmd.NewClientCommand(c), jwtcmd.NewGrantCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)

@@ -281,6 +281,8 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.AuditUnavailable:
 		return []string{"the node rejects requests while it can't write its audit log; see the cause with: " +
 			"signet status"}
+	case wire.DeviceUnavailable:
+		return []string{"see the device's state on each node with: signet device status"}
 	case wire.StorageFull:
 		return []string{"free up space on the disk that contains the server's data directory; " +
 			"signing still works"}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client/auditproof"
@@ -200,7 +201,19 @@ func (r checkedReceipt) rows() []cli.Row {
 	for _, subject := range r.Subjects {
 		rows = append(rows, cli.Row{"subject", subject})
 	}
-	return append(rows, r.Approval.scopeRows()...)
+	return slices.Concat(rows, r.Approval.scopeRows(), r.fields.deviceRows())
+}
+
+// deviceRows names the record's device, if it has one.
+func (f fields) deviceRows() []cli.Row {
+	var more fields
+	_ = json.Unmarshal(f["fields"], &more) // many records have none
+	if more[wire.AuditDevice] == nil {
+		return nil
+	}
+
+	device := more.phrase(wire.AuditDevice, "%s", wire.AuditDeviceKey, "key %s")
+	return []cli.Row{{"device", device + " (a receipt doesn't prove that the key is in hardware)"}}
 }
 
 // describeReceipt returns what a valid receipt says about its record f, in words.

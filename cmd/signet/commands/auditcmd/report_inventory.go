@@ -120,7 +120,7 @@ func inventorySection(keys []wire.AuditKey) section {
 	columns := cli.Row{
 		"name", "kind", "mount", "type", "algorithm", "quantum_safe", "owner", "description", "tags", "created",
 		"age_days", "version", "state", "last_rotation", "next_rotation", "usage", "last_used", "requests",
-		"usage_note", "approval_rule",
+		"usage_note", "approval_rule", "device", "device_key",
 	}
 	return sectionOf("key inventory", columns, keys, func(k wire.AuditKey) cli.Row {
 		var tags []string
@@ -137,7 +137,7 @@ func inventorySection(keys []wire.AuditKey) section {
 			k.Name, k.Kind, k.Mount, k.Type, k.Algorithm, k.QuantumSafe.Value, k.Owner, k.Description,
 			strings.Join(tags, ", "), k.Created, ageInDays(k), k.Version, k.State, timeCell(k.LastRotation),
 			timeCell(k.NextRotation), k.Usage.Status, timeCell(k.Usage.Last), k.Usage.Requests,
-			k.Usage.Reason, approval,
+			k.Usage.Reason, approval, k.Device, k.DeviceKey,
 		}
 	})
 }
@@ -147,6 +147,11 @@ func inventorySummary(keys []wire.AuditKey) section {
 	columns := cli.Row{
 		"name", "type", "quantum-safe", "owner", "age", "last rotation", "next rotation", "last used", "approval",
 	}
+	anyDevice := slices.ContainsFunc(keys, func(k wire.AuditKey) bool { return k.Device != "" })
+	if anyDevice {
+		columns = append(columns, "device")
+	}
+
 	return sectionOf("key inventory", columns, keys, func(k wire.AuditKey) cli.Row {
 		keyType := k.Type
 		if k.Algorithm != "" {
@@ -159,20 +164,26 @@ func inventorySummary(keys []wire.AuditKey) section {
 		}
 
 		noUse := map[string]string{wire.UsageNever: "never", wire.UsageUnused: "not in the period"}[k.Usage.Status]
-		return cli.Row{
+		row := cli.Row{
 			k.Name, keyType, k.QuantumSafe.Value, k.Owner, fmt.Sprintf("%dd", ageInDays(k)),
 			dateOr(k.LastRotation, "never"), dateOr(k.NextRotation, ""),
 			dateOr(k.Usage.Last, cmp.Or(noUse, "unknown")), approval,
 		}
+		if anyDevice {
+			row = append(row, k.Device)
+		}
+		return row
 	})
 }
 
 func keyVersionRows(keys ...wire.AuditKey) []cli.Row {
-	rows := []cli.Row{{"name", "version", "state", "created", "usage", "last_used", "requests"}}
+	rows := []cli.Row{{"name", "version", "state", "created", "usage", "last_used", "requests", "device"}}
 	for _, k := range keys {
 		for _, v := range k.Versions {
 			u := v.Usage
-			rows = append(rows, cli.Row{k.Name, v.Version, v.State, v.Created, u.Status, timeCell(u.Last), u.Requests})
+			rows = append(rows, cli.Row{
+				k.Name, v.Version, v.State, v.Created, u.Status, timeCell(u.Last), u.Requests, v.Device,
+			})
 		}
 	}
 	return rows

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 	"github.com/signet-kms/signet/kms/profile"
 )
 
@@ -60,7 +61,7 @@ func rotationEffect(subject string, i wire.IssuerData) string {
 	signs := slices.IndexFunc(i.Versions, func(v wire.IssuerVersion) bool {
 		return v.Imported && v.RetirementTime.IsZero() && (v.State == wire.StateActive || v.State == wire.StateSuspended || v.State == wire.StatePending)
 	})
-	if signs < 0 {
+	if signs < 0 || i.Device != "" { // the server never replaces a device key with a generated one
 		return ""
 	}
 	return subject + " replaces the imported key " + cli.Printable(i.Versions[signs].KID) + " with a generated one, " +
@@ -73,7 +74,9 @@ func stateEffect(ctx context.Context, j client.JWT, issuer, kid, state string) s
 	key := fmt.Sprintf("the key %q of the issuer %q", kid, issuer)
 	switch strings.ToLower(strings.TrimSpace(state)) {
 	case string(wire.StateDestroyed):
-		return "this permanently destroys " + key + "; Signet can never sign or verify with it again"
+		old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer gets the server's warning
+		return "this permanently destroys " + key + "; Signet can never sign or verify with it again" +
+			devicecmd.Remains(deviceOf(old, hasKID(kid)))
 	case string(wire.StateRetired):
 		old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer is asked
 		wasRetired := func(v wire.IssuerVersion) bool { return v.KID == kid && !v.RetirementTime.IsZero() }

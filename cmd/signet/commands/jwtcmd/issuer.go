@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 	"github.com/signet-kms/signet/kms/settings"
 )
 
@@ -101,19 +102,24 @@ its certificate, a Google service account's JSON file, an Apple .p8 file (whose
 name provides the kid), or a raw VAPID key. To print a generated public key, run
 "signet issuer public-key NAME".
 
+` + devicecmd.AdoptionHelp + `
+
 Next, define the content of the tokens with "signet profile write NAME PROFILE".`,
 		Example: `  signet issuer create acme --issuer https://signet.example/issuers/acme
   signet issuer create acme --issuer https://acme.example --alg PS256 --key-type rsa-3072 --rotation-period 30d
   signet issuer create acme --issuer https://acme.example --import old.pem --kid 2024-key --token-ttl 24h
+  signet issuer create acme --issuer https://acme.example --device hsm --device-key signet-acme-1
   signet issuer create github --outbound --issuer Iv23liExample --alg RS256 --import app.pem`,
 	}
 	readSettings := addIssuerFlags(c, cmd, issuerOverlay(wire.IssuerData{}))
 	var from importFlags
-	from.add(c, cmd)
-	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+	from.add(c, cmd, cli.NewConfirmer(c, cmd))
+	cmd.Args = cli.ExactArgs("NAME")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		name := args[0]
 		req, err := readSettings(ctx, j, name)
 		if err != nil {
-			return wire.IssuerData{}, err
+			return err
 		}
 		if req.Issuer.Value == "" && !req.Outbound.Value && !cmd.Flags().Changed("issuer") && from.file == "" {
 			if url := defaultIssuerURL(ctx, c, name); url != "" {
@@ -123,30 +129,39 @@ Next, define the content of the tokens with "signet profile write NAME PROFILE".
 			}
 		}
 		if err := checkAddressList(name, req, from.file != ""); err != nil {
-			return wire.IssuerData{}, err
+			return err
 		}
 		if req.Issuer.Value == "" && !req.Outbound.Value {
-			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing; "+
+			return cli.Usage(cmd, "--issuer is missing; "+
 				"set it to the URL for the tokens' iss claim")
 		}
 		if err := refuseEmpty(cmd, "issuer"); err != nil { // tokens would lack iss, permanently
-			return wire.IssuerData{}, err
+			return err
 		}
+
+		if from.adoption.Requested() {
+			return from.createWithDeviceKey(ctx, cmd, j, name, req)
+		}
+
 		if req.Import, err = from.wrapped(ctx, cmd, j, func() (*wire.IssuerRequest, error) { return &req, nil }); err != nil {
-			return wire.IssuerData{}, err
+			return err
 		}
 		issuer, err := j.WriteIssuer(ctx, name, req)
-		if err == nil && issuer.Revision <= 1 {
+		if err != nil {
+			return err
+		}
+
+		if issuer.Revision <= 1 {
 			c.Announce("created the issuer %q", name)
 		}
-		if err == nil && req.Import != nil {
+		if req.Import != nil {
 			noteIssuerImported(c, issuer, from.file)
 		}
-		if err == nil && issuer.Revision > 1 {
+		if issuer.Revision > 1 {
 			c.Note("warning: the issuer " + cli.Printable(name) + " already existed, " +
 				"so its settings were updated; to change settings, use 'signet issuer config'")
 		}
-		return issuer, err
+		return c.Print(issuer, issuerTable(c, issuer))
 	})
 }
 
@@ -245,7 +260,9 @@ A deleted issuer stops signing and stops publishing its JWKS, so verifiers
 reject its tokens once they fetch the JWKS again. The issuer and its key are
 destroyed after a grace period, which is seven days by default. Until then, you
 can restore them with "signet issuer undelete". A grace period of less than
-seven days requires the sudo capability.`,
+seven days requires the sudo capability.
+
+A key in an HSM remains there until you delete it with the vendor's tool.`,
 		Example: "  signet issuer delete acme\n  signet issuer delete acme --grace 30d",
 	}
 	var grace wire.Duration
@@ -254,6 +271,13 @@ seven days requires the sudo capability.`,
 	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		loss := fmt.Sprintf("the issuer %q with its signing key, profiles, and clients", args[0])
+		if grace.Set && c.Typed() {
+			old, _ := j.ReadIssuer(ctx, args[0]) // a person who may not read the issuer gets the server's warning
+			if old.Device != "" {
+				loss = fmt.Sprintf("the issuer %q with its profiles and clients; its keys remain in the device %s, "+
+					"but Signet can never adopt them again", args[0], old.Device)
+			}
+		}
 		if err := confirm.AskIfGraceIsShort(ctx, args[0], grace, loss); err != nil {
 			return err
 		}
@@ -315,7 +339,9 @@ func issuerTable(c *cli.Env, i wire.IssuerData) func(io.Writer) error {
 // versionRemarks returns what sets a version apart, in parentheses after a space, or "".
 func versionRemarks(i wire.IssuerData, v wire.IssuerVersion) string {
 	var remarks []string
-	if v.Imported {
+	if v.Device != "" {
+		remarks = append(remarks, "device "+v.Device, "device key "+v.DeviceKey)
+	} else if v.Imported {
 		remarks = append(remarks, "imported")
 	}
 	if v.Alg != "" && v.Alg != i.Alg {

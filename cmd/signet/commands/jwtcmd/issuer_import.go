@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
 )
 
@@ -35,19 +36,22 @@ func noteIssuerImported(c *cli.Env, issuer wire.IssuerData, file string) {
 type importFlags struct {
 	env       *cli.Env
 	keys      *keyfile.Reader
+	adoption  *devicecmd.Adoption
 	file, kid string
 	ttl       wire.Duration
 }
 
-func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
+func (f *importFlags) add(c *cli.Env, cmd *cobra.Command, confirmer *cli.Confirmer) {
+	f.adoption = devicecmd.AddAdoptionFlags(c, cmd, confirmer)
 	f.env, f.keys = c, keyfile.NewReader(c, cmd)
 	cmd.Flags().StringVar(&f.file, "import", "",
 		"import the private key (PEM, DER, JWK, or OpenSSH) or HS secret in this `file`, or - for stdin; "+
 			"an outbound issuer also accepts a key with its certificate, a Google service account's JSON, or a raw VAPID key")
 	cmd.Flags().StringVar(&f.kid, "kid", "",
-		"with --import: the `kid` in the key's existing tokens (default: the kid from the file, or the RFC 7638 thumbprint)")
+		"with --import or --device: the `kid` in the key's existing tokens (default: the kid from the file, or the RFC 7638 thumbprint)")
 	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl",
-		"with --import: maximum lifetime of the tokens that the previous signer issued, such as 24h (default 10 years)")
+		"with --import or --device: maximum lifetime of the tokens that the previous signer issued, "+
+			"such as 24h (default: 10 years for --import, and 0 for --device)")
 }
 
 // wrapped reads the --import file and returns its key, wrapped for the server. It returns nil

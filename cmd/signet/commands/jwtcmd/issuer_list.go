@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 )
 
 func listIssuerDetails(ctx context.Context, c *cli.Env, j client.JWT) error {
@@ -16,7 +17,7 @@ func listIssuerDetails(ctx context.Context, c *cli.Env, j client.JWT) error {
 		return err
 	}
 	head := cli.Row{"NAME", "ISSUER", "ALG", "LATEST", "SIGNS", "ROTATES EVERY"}
-	return cli.PrintDetails(c, list, "you need the read capability on jwt/issuers/NAME", head, func(i wire.IssuerData) cli.Row {
+	cells := func(i wire.IssuerData) cli.Row {
 		var signs any = i.ActiveVersion
 		if i.ActiveVersion == 0 {
 			signs = "none"
@@ -25,5 +26,8 @@ func listIssuerDetails(ctx context.Context, c *cli.Env, j client.JWT) error {
 			i.Issuer = strings.TrimSpace(i.Issuer + " (outbound)")
 		}
 		return cli.Row{i.Issuer, i.Alg, i.LatestVersion, signs, cli.Seconds(int64(i.Rotation.Period.Value/time.Second), "never")}
-	})
+	}
+
+	head, cells = devicecmd.WithColumn(list, head, cells, signingDevice)
+	return cli.PrintDetails(c, list, "you need the read capability on jwt/issuers/NAME", head, cells)
 }

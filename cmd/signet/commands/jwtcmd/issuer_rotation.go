@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
 )
 
@@ -54,8 +55,11 @@ copy of its public key needs the new one in time. The command warns you about
 this. At a terminal, it also asks for confirmation, unless you use --import or
 the issuer is outbound. An outbound issuer's imported key remains usable.
 
+` + devicecmd.AdoptionHelp + `
+
 To cancel a pending rotation, run "signet issuer cancel-rotation NAME".`,
-		Example: "  signet issuer rotate acme\n  signet issuer rotate acme --alg RS256",
+		Example: "  signet issuer rotate acme\n  signet issuer rotate acme --alg RS256\n" +
+			"  signet issuer rotate acme --device hsm --device-key signet-acme-2",
 	}
 	var req wire.RotateIssuerRequest
 	cmd.Flags().Var(cli.StringFlag{To: &req.Alg}, "alg",
@@ -63,17 +67,28 @@ To cancel a pending rotation, run "signet issuer cancel-rotation NAME".`,
 	cmd.Flags().Var(cli.StringFlag{To: &req.KeyType}, "key-type",
 		"key type for an RSA algorithm: rsa-2048, rsa-3072, or rsa-4096 (default: the same as the signing version, or rsa-2048)")
 	var from importFlags
-	from.add(c, cmd)
 	confirm := cli.NewConfirmer(c, cmd)
-	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
-		var old wire.IssuerData
+	from.add(c, cmd, confirm)
+	cmd.Args = cli.ExactArgs("NAME")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		issuer := args[0]
 		err := refuseEmpty(cmd, "alg", "key-type")
-		if err == nil {
-			req.Import, err = from.wrapped(ctx, cmd, j, func() (_ *wire.IssuerRequest, err error) {
-				old, err = j.ReadIssuer(ctx, issuer)
-				return &wire.IssuerRequest{Outbound: wire.BoolOf(old.Outbound), Issuer: wire.StringOf(old.Issuer), Alg: wire.StringOf(cmp.Or(req.Alg.Value, old.Alg))}, err
-			})
+		if err != nil {
+			return err
 		}
+		if from.adoption.Requested() {
+			return from.rotateToDeviceKey(ctx, cmd, j, issuer, req)
+		}
+
+		var old wire.IssuerData
+		req.Import, err = from.wrapped(ctx, cmd, j, func() (_ *wire.IssuerRequest, err error) {
+			old, err = j.ReadIssuer(ctx, issuer)
+			return &wire.IssuerRequest{
+				Outbound: wire.BoolOf(old.Outbound),
+				Issuer:   wire.StringOf(old.Issuer),
+				Alg:      wire.StringOf(cmp.Or(req.Alg.Value, old.Alg)),
+			}, err
+		})
 		if err == nil && req.Import == nil {
 			err = confirm.Ask(ctx, issuer, func() string {
 				old, _ := j.ReadIssuer(ctx, issuer)
@@ -84,18 +99,20 @@ To cancel a pending rotation, run "signet issuer cancel-rotation NAME".`,
 			})
 		}
 		if err != nil {
-			return wire.RotationData{}, err
+			return err
 		}
 		data, err := j.RotateWith(ctx, issuer, req)
-		if err == nil {
-			c.Announce("added key version %d to the issuer %q", cmp.Or(data.PendingVersion, data.ActiveVersion), issuer)
+		if err != nil {
+			return err
 		}
-		if err == nil && req.Import != nil && old.Outbound {
+
+		c.Announce("added key version %d to the issuer %q", cmp.Or(data.PendingVersion, data.ActiveVersion), issuer)
+		if req.Import != nil && old.Outbound {
 			noteIssuerImported(c, old, from.file)
-		} else if err == nil && req.Import != nil {
+		} else if req.Import != nil {
 			keyfile.NoteImported(c, from.file)
 		}
-		return data, err
+		return c.Print(data, rotationTable(data, time.Now()))
 	})
 }
 
@@ -110,7 +127,11 @@ func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
 	confirm := cli.NewConfirmer(c, cmd)
 	cancel := func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
 		const loss = "this permanently discards the pending key version of the issuer %q, so it will never sign"
-		if err := confirm.Askf(ctx, issuer, loss, issuer); err != nil {
+		effect := func() string {
+			old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer is asked too
+			return fmt.Sprintf(loss, issuer) + devicecmd.Remains(deviceOf(old, isPending))
+		}
+		if err := confirm.Ask(ctx, issuer, effect); err != nil {
 			return wire.RotationData{}, err
 		}
 
@@ -154,6 +175,9 @@ func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
 			}
 			if mixed && e.Alg != "" {
 				e.KID += " (" + e.Alg + ")"
+			}
+			if e.Device != "" {
+				e.KID += " (device " + e.Device + ")"
 			}
 			rows = append(rows, cli.Row{e.Time, fromNow(e.Time, now), e.Version, event, e.KID})
 		}
@@ -214,6 +238,10 @@ verifiers may keep using their cached JWKS for up to the issuer's
 An outbound issuer doesn't switch to another version until you activate one. The
 third party continues to accept the compromised key until you remove it there.
 
+Signet can't generate keys in an HSM. Unless a version is pending, an issuer
+with a device key stops signing until you adopt the next key with
+"signet issuer rotate".
+
 --dry-run shows the impact without changing anything. It also requires the sudo
 capability.` + kidHelp,
 		Example: "  signet issuer compromise acme 1vn0... --dry-run\n  signet issuer compromise acme 1vn0... --yes",
@@ -231,7 +259,9 @@ capability.` + kidHelp,
 		}
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		if !*dry && !*yes {
-			if err := c.Confirm(ctx, "this permanently invalidates every token that "+cli.Printable(args[0])+" signed with this kid", args[0]); err != nil {
+			effect := "this permanently invalidates every token that " + cli.Printable(args[0]) + " signed with this kid" +
+				deviceCompromiseEffect(ctx, j, args[0], kid)
+			if err := c.Confirm(ctx, effect, args[0]); err != nil {
 				return err
 			}
 		}
@@ -257,12 +287,14 @@ func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error
 	}
 	var next any = "none"
 	switch {
+	case d.NeedsDeviceKey:
+		next = "none until you adopt another device key"
 	case d.NextVersion != 0:
 		next = fmt.Sprintf("%d, %s", d.NextVersion, d.NextKID)
 	case d.NextUnknown:
 		next = cli.Variant{Piped: "one that is made for it", Terminal: "a new version"}
 	}
-	if d.NextUnknown {
+	if d.NextUnknown && !d.NeedsDeviceKey {
 		next = cli.Variantf("%s; %s", next, cli.Variant{
 			Piped:    "verifiers that keep the published keys do not know it yet",
 			Terminal: "verifiers with a cached JWKS don't have it yet",

@@ -142,7 +142,10 @@ func newKeyRotateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "rotate NAME", Short: "create a new version of a key",
 		Long: `Creates a new version of a key. The new version starts to sign and encrypt
 immediately, or after the key's rotation lead time if you have set one. Older
-versions still verify and decrypt.`}
+versions still verify and decrypt.
+
+Signet can't generate keys in an HSM. To rotate a device key, adopt the next one
+with "signet key import-version".`}
 	return onKey(c, cli.Idempotent(cmd), describeRotation, func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		return t.RotateKey(ctx, name)
 	})

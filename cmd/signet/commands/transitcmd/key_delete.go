@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 )
 
 const lossOfKey = "\nafter that, Signet can never decrypt or verify anything that the key encrypted or signed"
@@ -28,6 +29,7 @@ capability.
 
 --now destroys the key immediately, even if it is already deleted. This can't be
 undone: the key can never sign again, and its ciphertexts can't be decrypted.
+A key in an HSM remains there until you delete it with the vendor's tool.
 
 At a terminal, the command shows the key's last use and asks you to confirm.`,
 		Example: "  signet key delete web\n  signet key delete web --grace 30d\n  signet key delete web --now --yes",
@@ -49,7 +51,8 @@ At a terminal, the command shows the key's last use and asks you to confirm.`,
 
 		err := confirmer.Ask(ctx, args[0], func() string {
 			return "this disables the key " + cli.Printable(args[0]) + " now, and destroys it after the grace period " +
-				"unless you undelete it" + lossOfKey + keyLastUse(ctx, c, cmd, args[0])
+				"unless you undelete it" + lossOfKey + devicecmd.Remains(deviceOfKey(ctx, t, args[0])) +
+				keyLastUse(ctx, c, cmd, args[0])
 		})
 		if err != nil {
 			return err
@@ -89,6 +92,7 @@ func destroyKey(ctx context.Context, c *cli.Env, cmd *cobra.Command, t client.Tr
 	}
 	if !confirmed {
 		effect := "this permanently destroys the key " + cli.Printable(name) + " with all of its versions" + lossOfKey
+		effect += devicecmd.Remains(deviceOfKey(ctx, t, name))
 		if err := c.Confirm(ctx, effect+keyLastUse(ctx, c, cmd, name), name); err != nil {
 			return err
 		}
@@ -134,7 +138,8 @@ At a terminal, the command shows their last use and asks you to confirm.`,
 			}
 			return fmt.Sprintf("this permanently erases all versions of the key %s below version %d\n"+
 				"after that, Signet can never decrypt or verify anything that they encrypted or signed",
-				cli.Printable(name), *from) + versionsLastUse(ctx, c, cmd, name, 1, *from-1)
+				cli.Printable(name), *from) + devicecmd.Remains(deviceOfVersion(ctx, t, name, *from-1)) +
+				versionsLastUse(ctx, c, cmd, name, 1, *from-1)
 		})
 		if err != nil {
 			return wire.KeyData{}, err

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
 )
 
@@ -23,7 +24,9 @@ copy of the key.
 
 With --public, FILE contains a public key in PEM format. That version can verify
 signatures, and with RSA, it can also encrypt. You can add its private key later
-with "signet key import-version".`
+with "signet key import-version".
+
+` + devicecmd.AdoptionHelp + " Leave out FILE in that case."
 
 // minHMACSize is the minimum size of a key of type hmac, in bytes.
 const minHMACSize = 32
@@ -59,14 +62,16 @@ func readImportFile(
 
 func newKeyImportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import NAME FILE --type TYPE [--allow-rotation]", Short: "import an existing key (BYOK)", Args: cli.ExactArgs("NAME", "FILE"),
-		Long:    "Imports a key that was generated elsewhere.\n\n" + keyFileHelp + "\n\nThe types are:\n  " + strings.Join(keyTypes(), ", "),
-		Example: "  signet key import web web.pem --type ecdsa-p256\n  openssl pkcs8 -topk8 -nocrypt -in old.pem | signet key import web - --type rsa-2048",
+		Use: "import NAME FILE --type TYPE [--allow-rotation]", Short: "import an existing key (BYOK), or adopt one from an HSM",
+		Long: "Imports a key that was generated elsewhere.\n\n" + keyFileHelp + "\n\nThe types are:\n  " + strings.Join(keyTypes(), ", "),
+		Example: "  signet key import web web.pem --type ecdsa-p256\n  openssl pkcs8 -topk8 -nocrypt -in old.pem | signet key import web - --type rsa-2048\n" +
+			"  signet key import release --type rsa-3072 --device hsm --device-key signet-release-1",
 	}
 	var req wire.KeyImportRequest
 	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: keyTypes()}, "type", "type of the key (required)")
 	keys := keyfile.NewReader(c, cmd)
 	label := newImportLabel(c, cmd)
+	adoption := addAdoption(c, cmd)
 	rotation := cmd.Flags().Bool("allow-rotation", false,
 		"allow the server to generate later versions; after the first rotation, you can't import any more versions")
 	public := cmd.Flags().Bool("public", false, "import only a public key")
@@ -76,6 +81,18 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		if req.Type == "" {
 			return cli.Usage(cmd, "--type is missing; choose one of: "+strings.Join(keyTypes(), ", "))
+		}
+
+		if adoption.Requested() {
+			return adopt(ctx, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
+				return t.ImportKey(ctx, args[0], wire.KeyImportRequest{
+					Type:      req.Type,
+					Device:    adoption.Device,
+					DeviceKey: adoption.Key,
+					DryRun:    adoption.DryRun,
+					JWTKID:    kid,
+				})
+			})
 		}
 
 		file, err := readImportFile(ctx, c, t, keys, args[1], req.Type, *public)
@@ -106,21 +123,35 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 
 func newKeyImportVersionCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import-version NAME FILE", Short: "import a new version of an imported key", Args: cli.ExactArgs("NAME", "FILE"),
+		Use: "import-version NAME FILE", Short: "import a new version of a key, or adopt one from an HSM",
 		Long: `Imports a new version of an imported key, which signs and encrypts from then on.
+A key that Signet generated accepts only a device key, which moves it to an HSM.
 
 If you import the private key of a version that has only a public key, the
 command adds the private key to that version instead. This applies to the latest
 version, or to the one in --key-version.
 
 ` + keyFileHelp,
-		Example: "  signet key import-version web next.pem",
+		Example: "  signet key import-version web next.pem\n" +
+			"  signet key import-version release --device hsm --device-key signet-release-2",
 	}
 	keys := keyfile.NewReader(c, cmd)
 	label := newImportLabel(c, cmd)
+	adoption := addAdoption(c, cmd)
 	public := cmd.Flags().Bool("public", false, "import only a public key")
 	version := cmd.Flags().Int("key-version", 0, "add the private key to version `N`, which has only a public key")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
+		if adoption.Requested() {
+			return adopt(ctx, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
+				return t.ImportVersion(ctx, args[0], wire.KeyImportVersionRequest{
+					Device:    adoption.Device,
+					DeviceKey: adoption.Key,
+					DryRun:    adoption.DryRun,
+					JWTKID:    kid,
+				})
+			})
+		}
+
 		switch completes := cmd.Flags().Changed("key-version"); {
 		case completes && *version <= 0:
 			return cli.Usage(cmd, "--key-version must be positive")

@@ -20,7 +20,7 @@ func listDetails(ctx context.Context, c *cli.Env, t client.Transit) error {
 	}
 
 	head := cli.Row{"NAME", "TYPE", "LATEST", "IN USE", "STATE", "ENCRYPTIONS", "ROTATES EVERY", "ISSUER", "OWNER", "TAGS"}
-	return cli.PrintDetails(c, list, detailsNeedRead, head, func(k wire.KeySummary) cli.Row {
+	return printKeyList(c, list, head, func(k wire.KeySummary) cli.Row {
 		inUse := strconv.Itoa(k.DefaultVersion)
 		return cli.Row{
 			k.FullType(), k.LatestVersion, inUse, currentState(k), encryptions(k.VersionInfo[inUse]),
@@ -40,7 +40,7 @@ func listForTerminal(ctx context.Context, c *cli.Env, t client.Transit) error {
 	}
 
 	head := cli.Row{"NAME", "TYPE", "VERSION", "STATE", "ROTATION PERIOD", "OWNER"}
-	return cli.PrintDetails(c, list, detailsNeedRead, head, func(k wire.KeySummary) cli.Row {
+	return printKeyList(c, list, head, func(k wire.KeySummary) cli.Row {
 		owner := k.Owner
 		if k.Issuer != "" {
 			owner = "issuer " + k.Issuer

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 )
 
 func newKeyStateCommand(c *cli.Env) *cobra.Command {
@@ -28,6 +29,9 @@ func newKeyStateCommand(c *cli.Env) *cobra.Command {
 If the latest version can't sign, Signet doesn't fall back to an older one.
 Rotate the key to get a new version. If you mark the version in use as
 compromised, the next version replaces it without waiting for the lead time.
+
+For a key in an HSM, a state applies only to Signet. The key remains in the
+device until you delete it with the vendor's tool.
 
 You can't undo retired, compromised, or destroyed. At a terminal, the command
 shows the version's last use and asks you to confirm these states.`,
@@ -48,6 +52,7 @@ shows the version's last use and asks you to confirm these states.`,
 			if effect == "" {
 				return ""
 			}
+			effect += devicecmd.Remains(deviceOfVersion(ctx, t, args[0], int(version)))
 			return effect + currentVersionWarning(ctx, t, args[0], int(version)) +
 				versionsLastUse(ctx, c, cmd, args[0], int(version), int(version))
 		})

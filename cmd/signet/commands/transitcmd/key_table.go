@@ -48,13 +48,16 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 		if key.KeySize != 0 {
 			rows = append(rows, cli.Row{"key size", strconv.Itoa(key.KeySize) + " bytes"})
 		}
-		if key.ImportedKey {
+		if key.ImportedKey && key.Device == "" {
 			rows = append(rows, cli.Row{"imported", map[bool]string{true: "yes, and may rotate", false: "yes, and so are its next versions"}[key.ImportedKeyRotates.Value]})
 		}
 		if key.DefaultVersion != 0 && key.DefaultVersion != key.LatestVersion {
 			rows = slices.Insert(rows, 3, cli.Row{"signs and encrypts", "version " + strconv.Itoa(key.DefaultVersion)})
 		}
 		rows = append(rows, approvalcmd.RuleRows("approval ", key.ApprovalRule)...)
+		if key.Device != "" {
+			rows = append(rows, cli.Row{"device", key.Device})
+		}
 		err := cli.Columns(rows...)(w)
 		if err != nil {
 			return err
@@ -67,6 +70,10 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 }
 
 func abilities(key wire.KeyData) (out []string) {
+	if key.Keys[strconv.Itoa(key.DefaultVersion)].Device != "" {
+		return []string{"sign, verify"}
+	}
+
 	for _, a := range []struct {
 		has  bool
 		name string
@@ -90,6 +97,10 @@ func versionRows(key wire.KeyData) []cli.Row {
 	if labeled {
 		rows[0] = append(rows[0], "JWT KID")
 	}
+	inDevice := slices.ContainsFunc(names, func(name string) bool { return key.Keys[name].Device != "" })
+	if inDevice {
+		rows[0] = append(rows[0], "DEVICE", "DEVICE KEY")
+	}
 	for _, name := range names {
 		v := key.Keys[name]
 		if v.State == "" { // symmetric keys report their states in VersionStates, which omits active versions
@@ -104,6 +115,9 @@ func versionRows(key wire.KeyData) []cli.Row {
 		row := cli.Row{name, v.CreationTime, v.State, v.KID}
 		if labeled {
 			row = append(row, v.JWTKID)
+		}
+		if inDevice {
+			row = append(row, v.Device, v.DeviceKey)
 		}
 		if counted := encryptions(key.VersionInfo[name]); counted != "" {
 			row = append(row, counted)

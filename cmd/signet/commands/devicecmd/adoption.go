@@ -1,0 +1,125 @@
+package devicecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// AdoptionHelp is the paragraph about adoption in a command's help.
+const AdoptionHelp = `With --device and --device-key, Signet adopts an ECDSA or RSA key that stays in
+an HSM. This also requires the sudo capability on sys/devices/DEVICE. You can
+adopt each device key only once, and all later versions must be device keys too,
+so check your command with --dry-run first.`
+
+// Adoption has the flags with which a command adopts a key from a device. Its fields go into the request.
+type Adoption struct {
+	Device wire.String
+	Key    wire.String
+	DryRun wire.Bool
+
+	env       *cli.Env
+	cmd       *cobra.Command
+	confirmer *cli.Confirmer
+}
+
+// AddAdoptionFlags adds --device, --device-key, and --dry-run to cmd.
+func AddAdoptionFlags(c *cli.Env, cmd *cobra.Command, confirmer *cli.Confirmer) *Adoption {
+	a := &Adoption{env: c, cmd: cmd, confirmer: confirmer}
+	cmd.Flags().Var(cli.StringFlag{To: &a.Device}, "device", "adopt a key from the HSM with this `name`")
+	cmd.Flags().Var(cli.StringFlag{To: &a.Key}, "device-key", "with --device: the `label` of the key in the device")
+	cli.AddBoolFlag(cmd, &a.DryRun, "dry-run", "with --device: check and show the key without adopting it")
+	cli.Single(cmd, "device", "device-key")
+	return a
+}
+
+// Requested reports whether the command has any of the flags, even with an empty value.
+func (a *Adoption) Requested() bool { return a.Device.Set || a.Key.Set || a.DryRun.Value }
+
+// Check rejects incomplete flags, and the named flags of the command, which don't apply to a device key.
+func (a *Adoption) Check(incompatible ...string) error {
+	switch {
+	case !a.Device.Set && !a.Key.Set:
+		return cli.Usage(a.cmd, "--dry-run requires --device and --device-key")
+	case a.Device.Value == "":
+		return cli.UsageError("--device is missing or empty", "see the devices with: signet device status")
+	case a.Key.Value == "":
+		return cli.Usage(a.cmd, "--device-key is missing or empty; set it to the key's label in the device")
+	}
+
+	for _, name := range incompatible {
+		if a.cmd.Flags().Changed(name) {
+			return cli.Usage(a.cmd, "--"+name+" cannot be used with --device")
+		}
+	}
+	return nil
+}
+
+// Confirm asks a person before a real adoption. kind is "key" or "issuer".
+func (a *Adoption) Confirm(ctx context.Context, kind, name string) error {
+	if a.DryRun.Value {
+		return nil
+	}
+	return a.confirmer.Askf(ctx, name, "this permanently assigns the device key %q to the %s %q; you can never adopt "+
+		"it again, and all later versions must be device keys too", a.Key.Value, kind, name)
+}
+
+// Explain adds what the server can't say to the error of an adoption.
+func (a *Adoption) Explain(err error) error {
+	rejection, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return err
+	}
+
+	// A server before 0.7.0 rejects the new fields of an issuer. For a key, it ignores them and misses the ciphertext.
+	isOldServer := rejection.Code == wire.UnknownField || rejection.Field == "ciphertext"
+	switch {
+	case isOldServer:
+		return cli.WithHints(err, "device keys need Signet 0.7.0 on every node; see the version with: signet status")
+	case rejection.Code == wire.PermissionDenied:
+		hint := fmt.Sprintf("adoption also needs the capability sudo on the path %q", "sys/devices/"+a.Device.Value)
+		return cli.WithHints(err, append(cli.Hints(err), hint)...)
+	}
+	return err
+}
+
+// Print prints the response to an adoption. A dry run shows the device key instead of the command's usual table.
+func (a *Adoption) Print(response any, adopted *wire.DeviceAdoption, table func(io.Writer) error) error {
+	if adopted == nil || adopted.DryRun != a.DryRun.Value {
+		return cli.WithHints(errors.New("the server's response doesn't describe the requested adoption"),
+			"read the key or issuer to see whether it changed, and where its versions are stored")
+	}
+
+	if adopted.DryRun {
+		a.env.Note("this was a dry run, so nothing was adopted")
+		return a.env.Print(response, adoptionTable(adopted))
+	}
+
+	a.env.Note(cli.Printable(fmt.Sprintf("adopted %s as version %d; Signet's backups don't contain the private key, "+
+		"so back up the device too", adopted.DeviceKey, adopted.Version)))
+	return a.env.Print(response, table)
+}
+
+func adoptionTable(adopted *wire.DeviceAdoption) func(io.Writer) error {
+	rows := []cli.Row{
+		{"device", adopted.Device},
+		{"device key", adopted.DeviceKey},
+		{"type", adopted.Type},
+		{"version", adopted.Version},
+		{"kid", adopted.KID},
+	}
+	for _, name := range slices.Sorted(maps.Keys(adopted.Reported)) {
+		rows = append(rows, cli.Row{"reported " + strings.ReplaceAll(name, "_", " "), adopted.Reported[name]})
+	}
+	return cli.Columns(rows...)
+}
