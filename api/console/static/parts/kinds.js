@@ -36,6 +36,10 @@ const without = (data, names) => Object.fromEntries(Object.entries(data).filter(
 const below = (usual) => (parent, name) => parent === usual ? name : `${parent}/${name}`;
 const notInForm = { when: () => false };
 
+// A form can't change the device, but its file needs it, or applying that file elsewhere would create a software key.
+const deviceOf = ({ device }) => device && { device };
+const inSoftware = (settings) => !settings.device;
+
 export const keyTypeOf = (key) => [key.type, key.parameter_set ?? []].flat().join("-");
 const purposes = [[/^e[cd]/, "signs"], [/^ml-dsa/, "signs, post-quantum"], [/^rsa/, "signs and encrypts"], [/^aes|chacha/, "encrypts"], [/^hmac/, "makes HMACs"]];
 const keyTypes = Object.fromEntries(purposes.flatMap(([pattern, purpose]) =>
@@ -45,7 +49,7 @@ const isAEAD = ({ type }) => /^aes|chacha/.test(type);
 export const key = {
   block: "key", noun: "key", example: "release", label: below("transit"),
   at: (mount, name) => path`${mount.split("/")}/keys/${name}`,
-  settings: (data) => ({ ...pick(data, key), type: keyTypeOf(data) }),
+  settings: (data) => ({ ...pick(data, key), type: keyTypeOf(data), ...deviceOf(data) }),
   write(at, body, { created }) {
     const set = /^ml-dsa-(\d+)$/.exec(body.type)?.[1];
     return created ? [at, { ...body, ...set && { type: "ml-dsa", parameter_set: set } }] : [at + "/config", body];
@@ -53,7 +57,7 @@ export const key = {
   fields: fieldsOf(declared.key, {
     type: { words: keyTypes, hide: ["ml-dsa"], hint: "", initial: "ecdsa-p256", default: undefined }, // a file always names the type
     description: {}, owner: {}, tags: {},
-    auto_rotate_period: { label: "Rotation period", placeholder: "never" },
+    auto_rotate_period: { label: "Rotation period", placeholder: "never", when: inSoftware },
   }, {
     key_size: { label: "Size in bytes", when: ({ type }) => type === "hmac" },
     derived: { label: "Key derivation", when: (s) => isAEAD(s) || s.type === "ed25519" },
@@ -74,7 +78,8 @@ export const issuer = {
   settings(data) {
     const { alg = data.alg, key_type = data.key_type } = data.versions.find((v) => v.state === "pending") ?? {}; // as apply reads it
     const usual = { jwks_uri: data.issuer.replace(/\/$/, "") + "/jwks.json", "rotation.lead_time": 2 * data.jwks_max_age };
-    return Object.fromEntries(Object.entries(pick({ ...data, alg, key_type }, issuer)).filter(([name, value]) => value !== usual[name]));
+    const settings = { ...pick({ ...data, alg, key_type }, issuer), ...deviceOf(data) };
+    return Object.fromEntries(Object.entries(settings).filter(([name, value]) => value !== usual[name]));
   },
   write(at, body, { settings }) { // the server would keep the old lead time, where the form and the file say "twice the JWKS max age"
     const follows = !settings["rotation.lead_time"] && ("jwks_max_age" in body || "rotation.lead_time" in body);
@@ -86,7 +91,8 @@ export const issuer = {
       hint: "Tokens carry it as `iss`, and verifiers fetch the keys below it. It can never change, so use the address that they will reach." },
     alg: { label: "Algorithm" },
     key_type: { label: "Key size", options: rsaTypes, default: rsaTypes[0], when: ({ alg = "" }) => /^[RP]S/.test(alg) },
-    "rotation.period": { label: "Rotation period", initial: "30d", placeholder: "never", when: own },
+    "rotation.period": { label: "Rotation period", initial: "30d", placeholder: "never",
+      when: (settings) => own(settings) && inSoftware(settings) },
   }, {
     jwks_max_age: { label: "JWKS max age", when: own },
     "rotation.lead_time": { label: "Lead time", placeholder: "twice the JWKS max age", when: own },

@@ -87,11 +87,12 @@ function Result({ proven, covers, failure, reason }) {
       <//>`;
   }
 
-  const [{ seq, tree }] = proven;
+  const [{ seq, tree, record }] = proven;
   return html`
     <${Banner} tone=${tone} title="The receipt is valid">
       <p>Record ${number(seq)} is in the audit log of node <${Text} value=${tree.node_id} />. ${caveat}</p>
       ${covers && html`<p>It covers <${Text} value=${covers} />.</p>`}
+      ${parse(record).fields?.device && html`<p>It names a device, but doesn't prove that the key is in hardware.</p>`}
     <//>`;
 }
 

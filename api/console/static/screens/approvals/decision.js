@@ -16,8 +16,9 @@ const verbs = {
   cancel: ["Cancel request", "You canceled the request."],
 };
 
-function effectOf({ digests, signatures, changes_login }, rule) {
+function effectOf({ digests, signatures, changes_login, next_kid }, rule) {
   const period = rule ? `, for ${duration(rule.ttl)}` : "";
+  if (next_kid) return `Once approved, the device key with the listed key ID can be adopted${period}.`;
   if (digests) {
     return `Once approved, the requester can sign the ${count(digests.length, "listed digest")} and nothing else${period}.`;
   }

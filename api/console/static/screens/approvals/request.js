@@ -104,6 +104,15 @@ const AnyInput = ({ signatures, signatures_used = 0 }) => html`
     <//>
   <//>`;
 
+const NextVersion = ({ next_kid }) => html`
+  <${Section} title="What will be adopted">
+    <${Facts} rows=${[["Key ID", html`<code class="kid"><${Text} value=${next_kid} /></code>`]]} />
+    <${Notice} tone="warn">
+      <b>Confirm this key ID with the people who run the device.</b> Anyone who has the device's PIN or a copy of the
+      ${" "}key can sign without approval, and Signet can't prove where the key was generated.
+    <//>
+  <//>`;
+
 function Page({ approval, at, session, reload }) {
   const { mount, key: name, state } = approval, keyAt = kinds.key.at(mount, name), listAt = requestsPath(approval);
   const ruleAt = keyAt + "/approval-rule", applied = [state === "applied"];
@@ -129,6 +138,7 @@ function Page({ approval, at, session, reload }) {
           <//>`}
         ${approval.digests ? html`<${Digests} digests=${approval.digests} />`
           : approval.signatures ? html`<${AnyInput} ...${approval} />`
+          : approval.next_kid ? html`<${NextVersion} ...${approval} />`
           : html`<${RuleChange} approval=${approval} current=${rule} />`}
         ${others?.length > 0 && html`
           <${Section} class="wide-only" title="Other requests for this key"><${Requests} requests=${others} /><//>`}

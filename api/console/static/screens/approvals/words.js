@@ -13,8 +13,9 @@ export const requestsPath = ({ mount, key }) => kinds.key.at(mount, key) + "/app
 export const isOpen = ({ state }) => state === "pending" || state === "approved";
 
 /** Says what a request asks for, as in "sign 2 digests with release". */
-export function wishOf({ mount, key, digests, signatures, rule, remove_rule }) {
+export function wishOf({ mount, key, digests, signatures, rule, remove_rule, next_kid }) {
   const name = kinds.key.label(mount, key);
+  if (next_kid) return `adopt a device key as the next version of ${name}`;
   if (rule || remove_rule) return `${rule ? "change" : "remove"} the approval rule of ${name}`;
   return `sign ${digests ? count(digests.length, "digest") : count(signatures, "time")} with ${name}`;
 }

@@ -48,6 +48,8 @@ export function Summary({ r }) {
     ["Role", search(text(role), { role: role?.includes("/") ? role : `approle/${role}` })],
     [r.issuer ? "Issuer" : "Key", search(text(key), { key })],
     ["Key version", r.key_version],
+    ["Device", text(fields.device)],
+    ["Device key", code(fields["device.key"])],
     ["JWT ID", search(code(r.jti), { jti: r.jti })],
     ["Approvers", text(fields["approval.approvers"])],
     ["Error", code(r.code)],

@@ -3,6 +3,7 @@ import { algorithms } from "../../jose/algorithms.js";
 import { ActionDialog, Problem, command } from "../../parts/actions.js";
 import { request, useLoad } from "../../parts/api.js";
 import { Field, Notice, Tag } from "../../parts/controls.js";
+import { RemainsInDevice } from "../../parts/device.js";
 import { html, useState } from "../../parts/html.js";
 import { LastUse } from "../../parts/inventory.js";
 import { Text, listOf } from "../../parts/text.js";
@@ -62,6 +63,7 @@ export function Compromise({ issuer, at, change }) {
         ${data ? html`<${Impact} issuer=${issuer} answer=${data} />` : error ? html`
           <${Problem} error=${error} />` : "Waiting for the dry run…"}
       </div>
+      <${RemainsInDevice} device=${choices.find((v) => v.kid === kid)?.device} />
       <${LastUse} mount="transit" name=${name} version=${version} />
       <${Reason} required value=${reason} onChange=${setReason} />
       <${Field} label="Type ${name} to confirm" mono required value=${typed} onChange=${setTyped} />
@@ -81,6 +83,7 @@ function Impact({ issuer, answer: { data: impact, warnings } }) {
         : "It has signed nothing here."}</li>
       <li>${version !== signerOf(issuer)?.version
         ? (next_version ? `Version ${next_version} keeps signing.` : "No version signs, as before.")
+        : impact.needs_device_key ? html`The issuer <b>issues no tokens</b> until you adopt another device key.`
         : outbound ? html`The issuer <b>issues no tokens</b> until you activate another version.` : html`
         ${next_version ? `Version ${next_version}` : "A new version"} signs immediately.
         ${cached && next_unknown &&

@@ -77,6 +77,7 @@ function ownStatus(issuer) {
   if (!active_version) return ["bad", "Not signing"];
   if (expiry) return [expiry, `Outbound, certificate ${expiry === "bad" ? "expired" : "expires soon"}`];
   if (pending) return ["muted", `Version ${pending.version} is pending`];
+  if (issuer.device) return ["muted", `${outbound ? "Outbound, in" : "In"} the device ${issuer.device}`];
   if (outbound) return ["muted", "Outbound"];
   return rotation.period ? ["muted", `Rotates every ${duration(rotation.period)}`] : ["warn", "No automatic rotation"];
 }

@@ -2,6 +2,7 @@
 import { Action, ActionDialog, Loaded, command, usePermitted, useRights } from "../../parts/actions.js";
 import { get, path } from "../../parts/api.js";
 import { Button, Notice, Tag } from "../../parts/controls.js";
+import { RemainsInDevice, RotateDeviceKey, adoptionFlags, storageColumn } from "../../parts/device.js";
 import { Form } from "../../parts/form.js";
 import { Heading, useTop } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
@@ -54,6 +55,7 @@ function Details({ issuer, stale, reload }) {
   const main = pending ? {
     label: "Cancel the rotation…", lacks: lacks(at.cancel, "update"), run: () => setOpen({ cancel: pending.version }),
   }
+    : issuer.device ? { label: "How to rotate…", run: () => setOpen({ adopt: true }) }
     : { label: "Rotate now…", key: "r", lacks: lacks(at.rotate, "update"), run: () => setOpen({ rotate: true }) };
   const compromise = { label: "Mark as compromised…", danger: true,
     lacks: lacks(at.compromise, "update", "sudo"), run: () => setOpen({ compromise: true }) };
@@ -72,15 +74,18 @@ function Details({ issuer, stale, reload }) {
   const used = useKeyUsage("transit", name, issuer.latest_version);
   const columns = {
     Algorithm: (v) => algOf(issuer, v.version),
-    "Key ID": (v) => html`<code class="kid"><${Text} value=${v.kid} /></code>${v.imported && " (imported)"}`,
+    "Key ID": (v) => html`<code class="kid"><${Text} value=${v.kid} /></code>${v.imported && !v.device && " (imported)"}`,
+    ...storageColumn(versions),
     ...outbound && { Signing: signing },
     "Last used": used.column,
   };
+  const device = signer?.device ? ` in the device ${visible(signer.device)}` : "";
+  const remedy = issuer.device && signer?.state !== "suspended" ? "Adopt the next device key." : "Re-enable it, or rotate.";
   const [tone, status] = issuer.active_version ? ["good", "Active"] : ["bad", "Not signing"];
 
   return html`
     <${Heading} title=${name} crumb=${crumb} tag=${html`<${Tag} tone=${tone}>${status}<//>`}
-      about="Signs JWTs with ${issuer.alg} (${issuer.key_type})">
+      about="Signs JWTs with ${issuer.alg} (${issuer.key_type})${device}">
       <a class="button" href=${href("audit", { key: name })}>View in audit log</a>
       <a class="button wide-only" href=${href("tokens", { issuer: name })}>Verify a token</a>
       <a class="button primary" href=${href("tokens", { issuer: name, issue: true })}>Issue a token</a>
@@ -90,7 +95,7 @@ function Details({ issuer, stale, reload }) {
     ${!issuer.active_version && html`
       <${Notice} tone="bad">This issuer issues no tokens now${outbound
         ? ". Activate or re-enable a version whose key the partner has on record."
-        : `: version ${signer?.version} is ${signer?.state}. Re-enable it, or rotate.`}<//>`}
+        : `: version ${signer?.version} is ${signer?.state}. ${remedy}`}<//>`}
     ${versions.some((v) => v.state === "suspended") && html`<${Restored} key=${issuer.revision} issuer=${name} />`}
     ${outbound ? html`
       <section class="stack">
@@ -117,15 +122,20 @@ function Details({ issuer, stale, reload }) {
     ${open?.edit && html`
       <${Form} kind=${kinds.issuer} name=${name} onClose=${() => setOpen()} onDone=${() => (setOpen(), reload())} />`}
     ${open?.rotate && html`<${Rotate} issuer=${issuer} at=${at.rotate} change=${change} />`}
+    ${open?.adopt && html`
+      <${RotateDeviceKey} name=${name} onClose=${() => setOpen()}
+        command=${command`signet issuer rotate ${name} ${adoptionFlags(issuer.device)}`} />`}
     ${open?.activate && html`<${Activate} issuer=${issuer} version=${open.activate} at=${at.activate} change=${change} />`}
     ${open?.cancel && html`
-      <${ActionDialog} title="Cancel the rotation of ${name}" confirm="Erase version ${open.cancel}"
+      <${ActionDialog} title="Cancel the rotation of ${name}"
+        confirm="${pending?.device ? "Discard" : "Erase"} version ${open.cancel}"
         command=${command`signet issuer cancel-rotation ${name}`}
         ...${change.dialog(at.cancel, {}, "The rotation was canceled.")}>
         <p>
           Version ${open.cancel} has signed nothing, so no token is affected.
           ${issuer.rotation.period > 0 && " The rotation period starts again."}
         </p>
+        <${RemainsInDevice} device=${pending?.device} />
       <//>`}
     ${open?.compromise && html`<${Compromise} issuer=${issuer} at=${at.compromise} change=${change} />`}
     ${open?.move && html`

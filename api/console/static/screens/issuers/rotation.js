@@ -67,6 +67,7 @@ function NextRotation({ issuer, schedule }) {
           <b>The algorithm changes from ${former} to ${pending.alg}.</b> Verifiers must allow both by then.
         <//>`}`;
   }
+  if (issuer.device) return html`<p>Keys in a device don't rotate automatically. To rotate, adopt the next device key.</p>`;
   if (schedule?.next_rotation) return html`<p>Next rotation <b><${Due} time=${schedule.next_rotation} /></b>.${valid}</p>`;
   return (schedule || !period) && html`
     <p>

@@ -14,6 +14,7 @@ const eventsOf = (issuer, timeline) => timeline.flatMap((e) =>
 function wordsFor({ event, version }, issuer) {
   const suspended = issuer.versions.find((v) => v.version === version)?.state === "suspended";
   const keySet = isPublished(issuer, version), published = keySet ? "published" : "created";
+  const fate = issuer.versions.find((v) => v.version === version)?.device ? "remains in the device" : "is erased";
   const former = formerAlg(issuer, version);
   const change = former ? `, with ${algOf(issuer, version)} instead of ${former}` : "";
   return {
@@ -25,7 +26,7 @@ function wordsFor({ event, version }, issuer) {
     suspended: ["was suspended"],
     compromised: ["was marked compromised"],
     removed: suspended ? ["", "is due for removal", "It is not removed while it is suspended."]
-      : ["", "is removed", "Its last token has expired, and its key is erased."],
+      : ["", "is removed", `Its last token has expired, and its key ${fate}.`],
   }[event] ?? [event, event];
 }
 

@@ -2,14 +2,16 @@
 import { Tag } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
 import * as kinds from "../../parts/kinds.js";
+import { Text } from "../../parts/text.js";
 import { duration } from "../../parts/time.js";
 import { State } from "../../parts/versions.js";
 
-export const mayRotate = (key) => !key.imported_key || key.imported_key_allow_rotation;
+export const mayRotate = (key) => !key.device && (!key.imported_key || key.imported_key_allow_rotation);
 
 /** Returns a key's versions, oldest first. `limit` names what restricts a version beyond its state. */
 export const versionsOf = (key) => Object.entries(key.version_info ?? {}).map(([n, info]) => ({
   ...info, version: +n, created: key.keys[n].creation_time ?? key.keys[n] * 1000,
+  device: key.keys[n].device, device_key: key.keys[n].device_key,
   limit: ["active", "retired"].includes(info.state) && (n < key.min_decryption_version ? "below the minimum"
     : info.encryptions >= info.encryption_limit ? "exhausted" : key.keys[n].public_only && "public key only"),
 }));
@@ -30,7 +32,7 @@ export const typeName = (key) => kinds.keyTypeOf(key).toUpperCase()
   .replace("ECDSA-P", "ECDSA P-").replace("RSA-", "RSA ").replace("ED25519", "Ed25519")
   .replace(/^AES(?=\d)/, "AES-").replace("GCM96", "GCM").replace("CHACHA20-POLY", "ChaCha20-Poly");
 
-export const rotationOf = (key) => key.issuer ? "By its issuer" : !mayRotate(key) ? "By import"
+export const rotationOf = (key) => key.issuer ? "By its issuer" : key.device ? "By adoption" : !mayRotate(key) ? "By import"
   : key.auto_rotate_period ? `Every ${duration(key.auto_rotate_period)}` : "Manual";
 
 export const tagsOf = (key) =>
@@ -42,12 +44,14 @@ export const statusOf = (key) => ({
   rotating: versionsOf(key).at(-1)?.state === "pending",
   rotation_due: currentOf(key)?.encryptions >= currentOf(key)?.encryption_limit / 2,
   approval_rule: key.approval_rule,
+  device: currentOf(key)?.device,
 });
 
 const limits = ["below the minimum", "exhausted", "public key only"];
 
 /** Shows what is unusual about a key. */
-export const KeyStatus = ({ state = "active", rotating, rotation_due: due, approval_rule: rule }) => html`
+export const KeyStatus = ({ state = "active", rotating, rotation_due: due, approval_rule: rule, device }) => html`
+  ${device && html` <${Tag} tone="plain">Device <${Text} value=${device} /><//>`}
   ${state !== "active" && html` <${State} state=${state} limit=${limits.includes(state) && state} />`}
   ${rotating && html` <${Tag} tone="accent">Rotating<//>`}
   ${state === "active" && due && html` <${Tag} tone="warn">Rotation due<//>`}

@@ -2,6 +2,7 @@
 import { ActionDialog, command } from "../../parts/actions.js";
 import { post, request } from "../../parts/api.js";
 import { Checkbox, Field } from "../../parts/controls.js";
+import { RemainsInDevice } from "../../parts/device.js";
 import { html, useState } from "../../parts/html.js";
 import { LastUse } from "../../parts/inventory.js";
 import { mountFlag } from "../../parts/listing.js";
@@ -24,6 +25,7 @@ export function DeleteKey({ info: key, mount, at, onClose }) {
       onDone=${() => go("keys", { mount })} onClose=${onClose}>
       <p>The key stops working immediately. It can be undeleted during the mount's grace period, by default 7 days.
         ${" "}Then it is destroyed${key.supports_encryption && html`, and <b>what it encrypted is lost</b>`}.</p>
+      <${RemainsInDevice} device=${key.device} />
       <${LastUse} mount=${mount} name=${key.name} />
       ${key.owner && html`<p>Its owner is <b><${Text} value=${key.owner} /></b>.</p>`}
       ${!key.deletion_allowed && html`
@@ -52,6 +54,7 @@ export function CompromiseKey({ info: key, mount, at, change }) {
       </p>
       <${Field} label="Version" options=${choices.map((v) => [v.version, `${v.version}, ${v.state}`])} value=${version}
         onChange=${(text) => setVersion(Number(text))} />
+      <${RemainsInDevice} device=${key.keys[version]?.device} />
       <${LastUse} mount=${mount} name=${key.name} version=${version} />
       <${Reason} required value=${reason} onChange=${setReason} />
       <${Field} label="Type ${key.name} to confirm" mono required value=${typed} onChange=${setTyped} />

@@ -34,6 +34,8 @@ const cellsOf = ({ tags = {}, usage, approval_rule: rule, ...key }) => ({
   requests: usage?.requests,
   usage_note: usage?.reason,
   approval_rule: rule && `${rule.required} of ${rule.approvers.join(", ")}`,
+  device: key.device,
+  device_key: key.device_key,
 });
 
 /** @param {Fields[]} keys */

@@ -3,6 +3,7 @@ import { ActionDialog, Loaded, command, usePermitted, useRights } from "../../pa
 import { get } from "../../parts/api.js";
 import { Button, Notice, Section, Tag } from "../../parts/controls.js";
 import { lastMonth, useCounts } from "../../parts/counts.js";
+import { RotateDeviceKey, adoptionFlags, storageColumn } from "../../parts/device.js";
 import { Form } from "../../parts/form.js";
 import { Heading, useTop } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
@@ -43,6 +44,7 @@ export function Key({ mount, name, filters }) {
 
 function nextRotation(key, latest) {
   if (latest.state === "pending") return `Version ${latest.version} takes over after its lead time`;
+  if (key.device) return "To rotate, adopt the next device key";
   if (!mayRotate(key)) return "To rotate, import the next version";
   if (key.auto_rotate_period) {
     return `Next rotation on ${dateOf(+new Date(latest.created) + key.auto_rotate_period * 1000)}`;
@@ -60,6 +62,7 @@ const columnsOf = (key) => ({
     "Key ID": (v) => html`<code class="kid clipped"><${Text} value=${key.keys[v.version].kid} /></code>`,
   },
   ...key.supports_encryption && { Encryptions: encryptions },
+  ...storageColumn(versionsOf(key)),
   Created: (v) => html`<time class="nowrap" title="${dateTime(v.created)} UTC">${dateOf(v.created)}</time>`,
 });
 
@@ -81,6 +84,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
     key.supports_signing && !key.derived && !key.approval_rule &&
       item("Require approval…", "rule", lacks(at + "/approval-rule", "update", "sudo")),
     mayRotate(key) && !pending && item("Rotate now…", "rotate", lacks(at + "/rotate", "update"), { key: "r" }),
+    key.device && !pending && item("How to rotate…", "adopt"),
     versions.some(canCompromise) &&
       item("Mark as compromised…", "compromise", lacks(at + "/state", "update"), { danger: true }),
     item("Delete key…", "delete", lacks(at, "delete"), { danger: true }),
@@ -136,6 +140,9 @@ function Page({ info: key, mount, at, crumb, reload }) {
           ${" "}Active and retired older versions still ${check}.
         </p>
       <//>`}
+    ${open?.adopt && html`
+      <${RotateDeviceKey} name=${name} needsApproval=${!!key.approval_rule} onClose=${shared.onClose}
+        command=${command`signet key import-version ${name} ${adoptionFlags(key.device)} ${mountFlag(mount)}`} />`}
     ${open?.move && html`
       <${StateDialog} change=${change} at=${at + "/state"} version=${open.move} back=${["active", "retired"]}
         commandFor=${(state, reason) =>

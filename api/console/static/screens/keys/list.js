@@ -35,7 +35,7 @@ function useKeyCounts(mount) {
 }
 
 function columnsOf(mount, counts) {
-  const columns = [...basicColumns, { title: "Rotation", label: "Rotation", cell: rotationOf }];
+  const columns = [...basicColumns, { title: "Rotation", label: "Rotation", cell: (key) => key.rotation }];
   if (!counts) return columns;
 
   const uses = Map.groupBy(counts.groups, ({ values: [at, key, encrypting] }) => at === mount ? key : encrypting);
@@ -72,7 +72,7 @@ export function KeyList({ mount, filters, granted, lacksInventory }) {
   const counts = useKeyCounts(mount);
   const columns = columnsOf(mount, counts.data);
   const keys = (listing.data ?? []).filter(({ info }) => !info?.issuer)
-    .map(({ name, info }) => ({ name, ...info, ...info && statusOf(info) }));
+    .map(({ name, info }) => ({ name, ...info, ...info && { ...statusOf(info), rotation: rotationOf(info) } }));
   const matching = keys.filter((key) =>
     (!filters.owner || key.owner === filters.owner) && (!filters.tag || tagsOf(key).includes(filters.tag)));
 

@@ -2,6 +2,7 @@
 import { Loaded } from "../../parts/actions.js";
 import { Button, CopyButton, Section, download } from "../../parts/controls.js";
 import { lastMonth, rankedBy } from "../../parts/counts.js";
+import { storedIn } from "../../parts/device.js";
 import { html, useState } from "../../parts/html.js";
 import { lastCounted, lastUsed } from "../../parts/inventory.js";
 import { Choice } from "../../parts/layout.js";
@@ -65,6 +66,7 @@ export function KeyDetails({ info: key, mount, usage, counts, onEdit }) {
         ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", used],
         ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
         ["JWT key ID", key.keys[key.default_version]?.jwt_kid],
+        ["Stored in", key.device && storedIn(key.keys[key.default_version])],
       ]} />
     <//>`;
 }

@@ -2,6 +2,7 @@
 import { Loaded, Needs } from "../../parts/actions.js";
 import { Notice, Section } from "../../parts/controls.js";
 import { lastMonth, useCounts } from "../../parts/counts.js";
+import { storageColumn, storedIn } from "../../parts/device.js";
 import { html } from "../../parts/html.js";
 import { lastUsed, useInventory, useKeyUsage } from "../../parts/inventory.js";
 import { dateOf } from "../../parts/time.js";
@@ -34,11 +35,16 @@ function Summary({ info: key, name, lacks }) {
   const target = isIssuer ? { issuer: name } : { mount: key.mount, key: name };
   const pathToCheck = isIssuer ? `jwt/verify/${name}` : `${key.mount}/keys/${name}`;
 
-  const columns = { Created: (/** @type {Fields} */ v) => dateOf(v.created), "Last used": used.column };
+  const columns = {
+    ...storageColumn(used.versions),
+    Created: (/** @type {Fields} */ v) => dateOf(v.created),
+    "Last used": used.column,
+  };
   const facts = [
     ["Description", key.description],
     ["Type", key.algorithm ?? typeName(key)],
     ["Quantum-safe", key.quantum_safe ? "Yes" : "No"],
+    ["Stored in", storedIn(key)],
     ["Mount", key.mount],
     ["Owner", key.owner || "None"],
     ["Tags", tagsOf(key).join(", ")],
