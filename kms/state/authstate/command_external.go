@@ -19,12 +19,18 @@ type PutExternalConfig struct {
 
 func (c *PutExternalConfig) MinLevel() uint64 {
 	jwt := c.Config.JWT
+	if jwt != nil && slices.ContainsFunc(jwt.JWKS, func(set JWKSSource) bool { return set.CAOmitted }) {
+		return stored.Release07Level
+	}
 	return stored.LevelIf(c.EndUnproven || jwt != nil && jwt.PairIssuers() != nil, stored.Release06Level)
 }
 
-func (c *PutExternalConfig) Downgrade(uint64) stored.Command {
+func (c *PutExternalConfig) Downgrade(level uint64) stored.Command {
 	d := *c
-	d.EndUnproven = false
+	d.Config.JWT = c.Config.JWT.withoutCAOmitted()
+	if level < stored.Release06Level {
+		d.EndUnproven = false
+	}
 	return &d
 }
 

@@ -166,10 +166,27 @@ func (c *JWTConfig) KeySources() (sources []string) {
 	return sources
 }
 
+// withoutCAOmitted returns the settings as they are stored below feature level 12.
+func (c *JWTConfig) withoutCAOmitted() *JWTConfig {
+	if c == nil {
+		return nil
+	}
+
+	plain := *c
+	plain.JWKS = slices.Clone(c.JWKS)
+	for i := range plain.JWKS {
+		plain.JWKS[i].CAOmitted = false
+	}
+	return &plain
+}
+
 // JWKSSource is the URL of a JWK Set.
 type JWKSSource struct {
 	URL string `codec:"u"`
 	CA  string `codec:"c,omitempty"` // PEM
+	// CAOmitted is set if an entry of jwks_pairs was written without jwks_ca_pem, instead of with an empty one. It only
+	// affects how the entry reads back.
+	CAOmitted bool `codec:"o,omitempty"` // field added in feature level 12
 
 	// Issuer is the only iss that the set's keys may sign. If one set has it, all do, and JWTConfig.Issuer is empty.
 	Issuer string `codec:"i,omitempty"`

@@ -13,7 +13,7 @@ func LoginTrust(config *JWTConfig, role *JWTRule) string {
 	settings := struct {
 		Config JWTConfig `codec:"c"`
 		Role   *JWTRule  `codec:"r"`
-	}{*config, role}
+	}{*config.withoutCAOmitted(), role}
 	settings.Config.ClientSecret, settings.Config.DefaultRole = nil, ""
 	return base64.RawURLEncoding.EncodeToString(stored.BasedOn(&settings).Sum)
 }

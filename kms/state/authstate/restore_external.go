@@ -71,9 +71,13 @@ func sameSettings(a, b *ExternalConfig) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	rewritten := *a
-	rewritten.Index = b.Index
-	return msgpack.Equal(&rewritten, b)
+
+	effective := func(config ExternalConfig) *ExternalConfig {
+		config.Index = 0
+		config.JWT = config.JWT.withoutCAOmitted()
+		return &config
+	}
+	return msgpack.Equal(effective(*a), effective(*b))
 }
 
 // closeExternalRoles closes every role for a disaster-recovery restore. The backup cannot know which
