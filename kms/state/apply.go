@@ -105,11 +105,23 @@ type applier[Txn any] interface {
 	Apply(tx Txn) error
 }
 
-// apply runs c on its subject.
+// apply runs c, together with the rules that span subjects.
 func (tx *txn) apply(c Command) error {
-	if err := tx.next.guardApprovalRules(c); err != nil {
+	if err := tx.guardDevices(c); err != nil {
 		return err
 	}
+	if err := tx.guardApprovalRules(c); err != nil {
+		return err
+	}
+
+	if err := tx.applyToSubject(c); err != nil {
+		return err
+	}
+	tx.recordAdoption(c)
+	return nil
+}
+
+func (tx *txn) applyToSubject(c Command) error {
 	switch c := c.(type) {
 	case applier[*txn]:
 		return c.Apply(tx)

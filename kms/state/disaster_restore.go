@@ -61,6 +61,7 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusters
 	if r.Tombstones != nil {
 		b.applyTombstones(r.Tombstones)
 	}
+	b.losePendingAdoptions()
 	b.suspendAll()
 	b.reportDeleted()
 	b.resetIssuers(backup)

@@ -28,6 +28,7 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 	before := b.tx.revocations.Table().Counts().All()
 	t.Issued.Each(func(e []byte) { b.tx.revocations.PutEntry(e) })
 	b.report.Issued = b.tx.revocations.Table().Counts().All() - before
+	b.applyDeviceHistory(t)
 }
 
 // revokeOpenPGP revokes the OpenPGP certificates that were revoked after the backup.
@@ -163,7 +164,7 @@ func (b *restorer) loseKey(l *tombstone.Key, t *tombstone.Set) {
 		b.report.Lost++
 		b.report.LostKeys = clusterstate.AppendName(b.report.LostKeys, b.label(l.Mount, l.Name))
 		d.Lost = &keystate.LostKey{Before: before, Marks: l.Marks, Versions: b.placeholders(l, 1, t), Key: keystate.Key{
-			Mount: l.Mount, Name: l.Name, Issuer: l.Issuer, Created: l.Created,
+			Mount: l.Mount, Name: l.Name, Issuer: l.Issuer, Created: l.Created, DeviceSince: l.DeviceSince,
 			Latest: l.Latest, MinAvailable: l.MinAvailable, MinDecryption: l.MinDecryption, MinEncryption: l.MinEncryption,
 		}}
 	}

@@ -48,6 +48,11 @@ func mergeRevocations(tx *txn, b *State, report *clusterstate.Report) {
 	}
 	now := revocation.FloorMinutes(tx.Time)
 	b.revocations.Each(func(e []byte) {
+		if revocation.UntilOf(e) == revocation.Forever {
+			if _, contested := tx.revocations.Table().Claimants(revocation.ID(e)); contested {
+				return // the device key keeps the owner that it has in the cluster
+			}
+		}
 		if revocation.UntilOf(e) > now && tx.revocations.PutEntry(e) {
 			report.Revocations.Restored.Count++ // revoked token IDs are stored as hashes, so they can be counted but not named
 		}

@@ -33,7 +33,7 @@ func (s *State) Tombstones() *tombstone.Set {
 		l := &tombstone.Key{
 			Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Latest: k.Latest, MinAvailable: k.MinAvailable,
 			MinDecryption: k.MinDecryption, MinEncryption: k.MinEncryption, Deleted: k.Deleted, DestroyAt: k.DestroyAt,
-			Approval: s.Approvals.Rule(k.Mount, k.Name),
+			Approval: s.Approvals.Rule(k.Mount, k.Name), DeviceSince: k.DeviceSince,
 		}
 		// Below feature level 2 the cluster may still run release 0.4.0, which rejects Marks.
 		if i := s.Issuer(k.Issuer); i != nil && s.Membership.Level >= 2 {

@@ -35,7 +35,7 @@ func Outcome(err error) string {
 	case errs.OutcomeUnknown.Code():
 		return audit.OutcomeUnknown
 	case "internal", errs.Sealed.Code(), errs.NoLeader.Code(), errs.NoLease.Code(), errs.AuditUnavailable.Code(), errs.StorageFull.Code(), errs.Busy.Code(), errs.SealUnavailable.Code(),
-		errs.IssuerUnavailable.Code():
+		errs.IssuerUnavailable.Code(), errs.DeviceUnavailable.Code():
 		return audit.OutcomeFailed
 	}
 	return audit.OutcomeRefused
@@ -103,6 +103,13 @@ var translations = []struct {
 	{stateerr.ErrIssOfOtherKind, errs.BadRequest},
 	{stateerr.ErrKeyOfOtherKind, errs.BadRequest},
 	{stateerr.ErrKeyCompromised, errs.BadRequest},
+	{stateerr.ErrKeyClaimed, errs.BadRequest},
+	{stateerr.ErrKeyInSoftware, errs.BadRequest},
+	{stateerr.ErrKeyOnDevice, errs.RotationNotAllowed},
+	{stateerr.ErrLostDeviceKey, errs.BadRequest},
+	{stateerr.ErrDevicePeriod, errs.BadRequest},
+	{stateerr.ErrBadDeviceVersion, errs.KeyTypeUnsupported},
+	{stateerr.ErrAdoptionNotApproved, errs.ApprovalRequired},
 	{stateerr.ErrKeyExists, errs.BadRequest},
 	{stateerr.ErrInconsistentTree, errs.BadRequest},
 	{stateerr.ErrKeyMissing, errs.KeyNotFound},

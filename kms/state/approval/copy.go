@@ -36,6 +36,10 @@ func isCopy(v *keystate.KeyVersion, keys *keystate.Table, mount, name string) bo
 	// imports an issuer's key can choose it.
 	kid, err := jose.Thumbprint(v.Public)
 	same := func(o *keystate.KeyVersion) bool {
+		if v.Device != nil && o.PublicOnly() { // otherwise, anyone who knows the public key could block an adoption
+			return false
+		}
+
 		sameKID := err == nil && kid == cmp.Or(o.KID, o.LostKID)
 		return v.SameKey(o) || sameKID
 	}

@@ -29,7 +29,9 @@ func (c *SetRule) MinLevel() uint64 { return c.Rule.minLevel() }
 func (c *SetRule) Downgrade(uint64) stored.Command { return c }
 
 // MinLevel returns the feature level of the newest field that is set.
-func (c *Create) MinLevel() uint64 { return max(c.Requester.minLevel(), c.NewRule.minLevel()) }
+func (c *Create) MinLevel() uint64 {
+	return max(c.Requester.minLevel(), c.NewRule.minLevel(), stored.LevelIf(c.NextKID != "", stored.Release07Level))
+}
 
 // Downgrade drops the requester's account and token.
 func (c *Create) Downgrade(uint64) stored.Command {

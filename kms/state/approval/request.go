@@ -44,8 +44,8 @@ func (i *Identity) Equal(o *Identity) bool {
 	return i.AuthMount == o.AuthMount && i.Name == o.Name && i.Trust == o.Trust && maps.Equal(i.Claims, o.Claims)
 }
 
-// Ask is the part of a request that approvers decide on. It never changes. It is either for signatures, with a
-// Version and one of Digests and Signatures, or for a change to the rule.
+// Ask is the part of a request that approvers decide on. It never changes. It is for signatures (with a Version and
+// one of Digests and Signatures), for a change to the rule, or for the adoption of a device key.
 type Ask struct {
 	Ref
 	Requester Identity `codec:"w"`
@@ -58,6 +58,8 @@ type Ask struct {
 
 	ChangesRule bool  `codec:"g,omitempty"`
 	NewRule     *Rule `codec:"r,omitempty"` // nil to remove the rule
+
+	NextKID string `codec:"k,omitempty"` // the kid of the device key to adopt; field added in feature level 12
 }
 
 // Ref identifies a request.

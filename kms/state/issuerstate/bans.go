@@ -47,7 +47,12 @@ func (tx *Txn) checkNewVersion(i *Issuer, v *keystate.KeyVersion) error {
 	if err := tx.checkApart(i, v); err != nil || !v.Imported {
 		return err
 	}
-	if KIDTakenFor(tx.Txn.Table, i.Outbound, v) {
+
+	taken := KIDTakenFor(tx.Txn.Table, i.Outbound, v)
+	if tx.Claims().Readopts(v) != nil { // its own placeholder or tombstone may have the kid
+		taken = tx.KIDInUse(v, v.KID)
+	}
+	if taken {
 		return stateerr.ErrKIDTaken
 	}
 	key := tx.RevocationKey(i.banOwner())

@@ -35,7 +35,9 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 		return stateerr.ErrKeyExists
 	}
 	first := tx.FirstVersion(k.Mount, k.Name)
-	if v.Number != first || v.Mount != k.Mount || v.Name != k.Name || v.Type != k.Type {
+	lost := tx.Claims().Readopts(&v)
+	numberFits := v.Number == first || lost != nil
+	if !numberFits || v.Mount != k.Mount || v.Name != k.Name || v.Type != k.Type {
 		return stateerr.ErrVersionConflict
 	}
 	if err := tx.checkNewVersion(&i, &v); err != nil {
@@ -44,17 +46,42 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 	if k.Mount != i.Mount || k.Name != i.Name || k.Issuer != i.Name || i.UUID == "" || i.MaxAge <= 0 {
 		return stateerr.Corruptf("issuer %s is incomplete or does not match its key", i.Name)
 	}
+	if lost != nil {
+		return c.readopt(tx, lost)
+	}
+
+	i = c.newIssuer(tx)
 	k.Latest, k.MinAvailable, k.MinDecryption, k.Outbound = first, first, first, i.Outbound
 	// No verifier has cached a JWKS yet, so the first version can sign immediately.
-	v.State, v.Activated, v.Created, k.Created, i.Created = keystate.Active, tx.Time, tx.Time, tx.Time, tx.Time
-	i.Revision, i.Marks, i.Deleted, i.ByURL = 0, i.BaseMarks(), 0, tx.AtLevel(2) && !i.Outbound
-	tx.PutVersion(&v)
-	if v.Imported && tx.AtLevel(2) && !i.Outbound {
-		tx.extendRevokedBefore(&i) // existing revocations must outlast the tokens that the imported key signed
-	}
+	v.State, v.Activated, v.Created, k.Created = keystate.Active, tx.Time, tx.Time, tx.Time
+	k.NoteActivation(&v)
+	tx.putNewVersion(&i, &v)
 	tx.PutKey(&k)
 	tx.PutIssuer(&i)
 	return nil
+}
+
+// newIssuer returns the command's issuer with the fields that the state machine sets.
+func (c *CreateIssuer) newIssuer(tx *Txn) Issuer {
+	i := c.Issuer
+	i.Created = tx.Time
+	i.Revision = 0
+	i.Marks = i.BaseMarks()
+	i.Deleted = 0
+	i.ByURL = tx.AtLevel(2) && !i.Outbound
+	return i
+}
+
+// putNewVersion stores a version that a command adds to the key of i.
+func (tx *Txn) putNewVersion(i *Issuer, v *keystate.KeyVersion) {
+	tx.PutVersion(v)
+
+	if v.MayHaveSignedElsewhere() && tx.AtLevel(2) && !i.Outbound {
+		tx.extendRevokedBefore(i) // existing revocations must outlast the tokens that the imported key signed
+	}
+	if v.Device != nil {
+		tx.reserveKey(i.Outbound, v) // if the issuer is lost, it must not come back as the other kind
+	}
 }
 
 func (c *CreateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer.Name)) }

@@ -9,7 +9,8 @@ import (
 )
 
 // RotateIssuer publishes the next version of an issuer's key. The version is pending, and does not sign, until the
-// issuer's lead time has passed or, for an outbound issuer, an operator activates it. Result: *Issuer.
+// issuer's lead time has passed or, for an outbound issuer, an operator activates it. A device version skips the lead
+// time if no other version can sign. The command also readopts a lost device version. Result: *Issuer.
 type RotateIssuer struct {
 	Issuer       string              `codec:"i"`
 	Version      keystate.KeyVersion `codec:"v"`
@@ -28,6 +29,10 @@ func (c *RotateIssuer) Apply(tx *Txn) error {
 	if latest := tx.VersionOf(oldKey, oldKey.Latest); latest != nil && latest.State == keystate.Pending {
 		return stateerr.ErrRotationPending
 	}
+	if lost := tx.Claims().Readopts(&c.Version); lost != nil {
+		return c.readopt(tx, *old, *oldKey, lost)
+	}
+
 	i, k, v := *old, *oldKey, c.Version
 	if err := k.CheckNext(&v); err != nil {
 		return err
@@ -42,9 +47,11 @@ func (c *RotateIssuer) Apply(tx *Txn) error {
 		v.ActiveAt = 0
 	}
 	k.Signer, k.Latest = k.SignerNumber(), v.Number
-	tx.PutVersion(&v)
-	if v.Imported && tx.AtLevel(2) && !i.Outbound {
-		tx.extendRevokedBefore(&i)
+	tx.putNewVersion(&i, &v)
+
+	if v.Device != nil && !i.Outbound && !tx.HasSigner(&k) { // waiting would only prolong the outage
+		v.ActiveAt = tx.Time
+		tx.activate(&i, &k, &v)
 	}
 	tx.PutKey(&k)
 	tx.PutIssuer(&i)
@@ -161,7 +168,8 @@ func (c *UnpublishVersion) Apply(tx *Txn) error {
 
 // CompromiseVersion marks a key version as compromised. A compromised signing version is replaced at once by the pending
 // version. If no version is pending, the command's Next field supplies the replacement. An outbound issuer gets none,
-// since its partner would not know it. Result: *Issuer.
+// since its partner would not know it. Nor does an issuer on a device, which stops signing until its next adoption.
+// Result: *Issuer.
 type CompromiseVersion struct {
 	Issuer string               `codec:"i"`
 	Number uint32               `codec:"v"`
@@ -183,7 +191,9 @@ func (c *CompromiseVersion) Apply(tx *Txn) error {
 	}
 	var next *keystate.KeyVersion
 	if v.Number == k.SignerNumber() && !i.Outbound {
-		if next = tx.VersionOf(&k, k.Latest); next == nil || next.State != keystate.Pending {
+		if latest := tx.VersionOf(&k, k.Latest); latest != nil && latest.State == keystate.Pending {
+			next = latest
+		} else if !k.OnDevice() {
 			if c.Next == nil {
 				return stateerr.ErrNoNextVersion
 			}
@@ -231,6 +241,7 @@ func (tx *Txn) activate(i *Issuer, k *keystate.Key, v *keystate.KeyVersion) {
 		next.ActiveAt, next.Activated = tx.Time, cmp.Or(v.Activated, tx.Time)
 	}
 	tx.PutVersion(&next)
+	k.NoteActivation(v)
 	if k.Signer = next.Number; i.Outbound {
 		return // no removal time takes over from the marks
 	}

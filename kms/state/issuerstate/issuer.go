@@ -135,7 +135,7 @@ func (i *Issuer) ServedMaxAge(pending *keystate.KeyVersion, now int64) int64 {
 // includes the largest nbf offset, because a token's TTL counts from its nbf. level is the cluster's feature level.
 func (i *Issuer) Lifetime(level uint64, v *keystate.KeyVersion) int64 {
 	ttl := i.Marks.TTL
-	if v.Imported && level >= 2 { // v may have signed longer-lived tokens before it was imported
+	if v.MayHaveSignedElsewhere() && level >= 2 { // v may have signed longer-lived tokens before it was imported
 		former := v.FormerTTL
 		if former == 0 {
 			former = MaxFormerTTL

@@ -58,6 +58,9 @@ func (m *merger) mergeIssuers() {
 	for name := range m.touched {
 		if own, there := m.issuers.Get([]byte(name)); there {
 			i := *own
+			if m.UsesDevice(m.Key(i.Mount, i.Name)) {
+				i.Period = 0
+			}
 			m.PutIssuer(&i)
 		}
 	}
@@ -94,6 +97,9 @@ func (m *merger) mergeIssuer(own, o *Issuer) {
 		i.LowerMaxAge(m.Time)
 	}
 	i.MaxAge, i.Leeway, i.Lead, i.Period, i.JWKSURI = o.MaxAge, o.Leeway, o.Lead, o.Period, o.JWKSURI
+	if m.UsesDevice(m.Key(i.Mount, i.Name)) {
+		i.Period = 0
+	}
 	i.AuthorizationEndpoint = cmp.Or(o.AuthorizationEndpoint, own.AuthorizationEndpoint) // the cluster's clients stay, and need one
 	i.EndSessionEndpoint = cmp.Or(o.EndSessionEndpoint, own.EndSessionEndpoint)
 	i.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed

@@ -40,7 +40,7 @@ func (tx *Txn) lastAccepted(i *Issuer) int64 {
 	last := addSaturating(tx.Time, i.Lifetime(tx.Membership.Level, &keystate.KeyVersion{}))
 	for _, v := range tx.VersionsOf(i.Mount, i.Name) {
 		last = max(last, v.RemoveAt)
-		if v.Imported && v.State != keystate.Compromised && v.State != keystate.Destroyed {
+		if v.MayHaveSignedElsewhere() && v.State != keystate.Compromised && v.State != keystate.Destroyed {
 			last = max(last, addSaturating(tx.Time, i.Lifetime(tx.Membership.Level, v)))
 		}
 	}
@@ -57,7 +57,8 @@ func (tx *Txn) retentionForIssuer(i *Issuer) uint32 {
 func (tx *Txn) RetentionForRevocation(i *Issuer) uint32 {
 	until := tx.retentionForIssuer(i)
 	for _, v := range tx.VersionsOf(i.Mount, i.Name) {
-		if v.Imported && tx.AtLevel(3) && (v.State == keystate.Pending || v.State == keystate.Active || v.State == keystate.Suspended) {
+		inUse := v.State == keystate.Pending || v.State == keystate.Active || v.State == keystate.Suspended
+		if v.MayHaveSignedElsewhere() && tx.AtLevel(3) && inUse {
 			return max(until, tx.maxRetention())
 		}
 	}

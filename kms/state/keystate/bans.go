@@ -50,7 +50,12 @@ func (tx *Txn) KeyBanned(v *KeyVersion) bool {
 	if !v.Imported {
 		return false
 	}
-	return slices.ContainsFunc([]string{"", v.Mount}, func(scope string) bool {
+
+	scopes := []string{""}
+	if v.Device == nil { // a mount's bans come from public-only imports, which must not block an adoption
+		scopes = append(scopes, v.Mount)
+	}
+	return slices.ContainsFunc(scopes, func(scope string) bool {
 		id := tx.compromisedKeyID(v, scope)
 		_, _, found := tx.Revocations.Table().Get(&id)
 		return found

@@ -5,7 +5,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// CreateKey stores a key with its first version. Result: *Key.
+// CreateKey stores a key with its first version, or a lost key with a readopted device version. Result: *Key.
 type CreateKey struct {
 	Key     Key        `codec:"k"`
 	Version KeyVersion `codec:"v"`
@@ -25,8 +25,16 @@ func (c *CreateKey) Apply(tx *Txn) error {
 		}
 		return stateerr.ErrKeyExists
 	}
+
+	if c.Version.Mount != c.Key.Mount || c.Version.Name != c.Key.Name || c.Version.Type != c.Key.Type {
+		return stateerr.ErrVersionConflict
+	}
+	if lost := tx.Claims().Readopts(&c.Version); lost != nil {
+		return c.readopt(tx, lost)
+	}
+
 	first := tx.FirstVersion(c.Key.Mount, c.Key.Name)
-	if c.Version.Number != first || c.Version.Mount != c.Key.Mount || c.Version.Name != c.Key.Name || c.Version.Type != c.Key.Type {
+	if c.Version.Number != first {
 		return stateerr.ErrVersionConflict
 	}
 	if tx.KeyBanned(&c.Version) {
@@ -35,6 +43,7 @@ func (c *CreateKey) Apply(tx *Txn) error {
 	k, v := c.Key, c.Version
 	k.Latest, k.MinAvailable, k.MinDecryption, k.MinEncryption = first, first, first, 0
 	k.Created, v.Created = tx.Time, tx.Time
+	k.NoteActivation(&v)
 	tx.PutVersion(&v)
 	tx.putKeyResult(&k)
 	return nil
@@ -51,11 +60,12 @@ func (c *CreateKey) MinLevel() uint64 {
 
 func (c *CreateKey) Downgrade(uint64) stored.Command { return c } // without its new fields it would be another key
 
-// RotateKey adds the next version of a transit key. Result: *Key.
+// RotateKey adds the next version of a transit key, or readopts a lost device version. Result: *Key.
 type RotateKey struct {
 	Version      KeyVersion `codec:"v"`
 	KeySize      uint32     `codec:"z,omitempty"` // size in bytes of an imported HMAC key
 	NoLead       bool       `codec:"i,omitempty"` // skip the lead time, because the default version is compromised
+	Approval     string     `codec:"a,omitempty"` // the ID of the request that approves a device version
 	stored.Basis            // for an automatic rotation: hash of the key that was due
 }
 
@@ -67,15 +77,24 @@ func (c *RotateKey) Apply(tx *Txn) error {
 	if err := stored.CheckBasis(c.Basis, old); err != nil {
 		return err
 	}
-	if c.Version.Number != old.Latest+1 || c.Version.Type != old.Type {
+
+	lost := tx.Claims().Readopts(&c.Version)
+	numberFits := c.Version.Number == old.Latest+1 || lost != nil
+	if !numberFits || c.Version.Type != old.Type {
 		return stateerr.ErrVersionConflict
 	}
 	if latest := tx.VersionOf(old, old.Latest); latest != nil && latest.State == Pending {
 		return stateerr.ErrRotationPending
 	}
+	if lost != nil {
+		return c.readopt(tx, *old, lost)
+	}
+
 	k, v := *old, c.Version
-	if err := k.AcceptOrigin(v.Imported, c.KeySize); err != nil {
-		return err
+	if v.Device == nil { // any key may move to a device, and its settings change only when that version becomes active
+		if err := k.AcceptOrigin(v.Imported, c.KeySize); err != nil {
+			return err
+		}
 	}
 	if tx.KeyBanned(&v) {
 		return stateerr.ErrKeyCompromised
@@ -88,6 +107,7 @@ func (c *RotateKey) Apply(tx *Txn) error {
 		k.Signer = k.SignerNumber()
 	} else {
 		v.Created, k.Signer = tx.Time, 0
+		k.NoteActivation(&v)
 	}
 	k.Latest = v.Number
 	tx.PutVersion(&v)
@@ -101,7 +121,8 @@ func (c *RotateKey) ReplayResult(tx *Txn) any {
 
 func (c *RotateKey) MinLevel() uint64 {
 	return max(stored.LevelIf(c.Version.MinLevel() >= stored.VaultLevel, c.Version.MinLevel()),
-		stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel), stored.LevelIf(c.NoLead, stored.Release06Level))
+		stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel), stored.LevelIf(c.NoLead, stored.Release06Level),
+		stored.LevelIf(c.Approval != "", stored.Release07Level))
 }
 
 // Downgrade keeps the version's fields, as for CreateKey.

@@ -54,6 +54,7 @@ func (tx *Txn) activate(old *Key, v *KeyVersion) {
 	next, k := *v, *old
 	next.State, next.Activated, next.ActiveAt = Active, tx.Time, min(v.ActiveAt, tx.Time)
 	k.Signer = 0 // 0 makes the key sign with its latest version, which is the one just activated
+	k.NoteActivation(v)
 	tx.PutVersion(&next)
 	tx.putKeyResult(&k)
 }

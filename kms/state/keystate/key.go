@@ -43,6 +43,9 @@ type Key struct {
 	Imported bool `codec:"j,omitempty"`
 	// ImportRotation allows Signet to generate new versions of an imported key.
 	ImportRotation bool `codec:"q,omitempty"`
+	// DeviceSince is the number of the first device version that became active, or 0. Only device versions may follow
+	// it, even after it has been destroyed or trimmed. The state machine sets it.
+	DeviceSince uint32 `codec:"D,omitempty"` // field added in feature level 12
 
 	// Lead is the lead time of a transit key: how many seconds a new version stays pending. An
 	// issuer's key uses Issuer.Lead instead.
@@ -87,7 +90,7 @@ func (k *Key) Labelled() Labels {
 
 // MinLevel returns the lowest cluster feature level that supports every field set in k.
 func (k *Key) MinLevel() uint64 {
-	if k.LatestIsSigning {
+	if k.LatestIsSigning || k.OnDevice() {
 		return stored.Release07Level
 	}
 	if k.Labels != nil || k.Outbound {

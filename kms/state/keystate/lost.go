@@ -13,7 +13,7 @@ const LostLevel uint64 = 7
 // destroyed it, so a later backup may bring it back, with the restrictions recorded here. That ends
 // when another key takes its name.
 type LostKey struct {
-	// Key has only the name, the issuer, the version limits and, if known, the creation time.
+	// Key has only the name, the issuer, the version limits, DeviceSince and, if known, the creation time.
 	Key      Key          `codec:"k"`
 	Marks    *Marks       `codec:"m,omitempty"` // the issuer's bounds on token lifetime, if known
 	Versions []KeyVersion `codec:"v"`           // placeholders from Key.MinAvailable to Key.Latest
@@ -39,6 +39,7 @@ func (l *LostKey) Restrict(o *Key) *Key {
 	if l.Key.Latest > k.Latest {
 		k.Signer, k.Latest = max(k.SignerNumber(), k.MinAvailable), l.Key.Latest
 	}
+	k.RecoverMove(l.Key.DeviceSince)
 	return &k
 }
 

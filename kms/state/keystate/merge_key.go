@@ -55,6 +55,12 @@ func (m *merger) mayHaveErasedWrappingKey(mount string) bool {
 // restoreKey restores a key that the cluster lost, meaning that the key is missing but was never destroyed. An issuer
 // and its key are restored together or not at all.
 func (m *merger) restoreKey(o *Key) {
+	violates := func(v *KeyVersion) bool { return m.violatesDeviceRules(o, v) }
+	if slices.ContainsFunc(m.backup.VersionsOf(o.Mount, o.Name), violates) {
+		m.report.Keys.Withheld.Add(m.keyName(o.Mount, o.Name))
+		return
+	}
+
 	if m.Mounts.Live(o.Mount) == nil || o.Issuer != "" && !m.issuers.Restore(o) {
 		m.report.Keys.Withheld.Add(m.keyName(o.Mount, o.Name))
 		return
@@ -67,6 +73,12 @@ func (m *merger) restoreKey(o *Key) {
 // restoreVersion restores a key version that the cluster lost. The number of encryptions since the backup is unknown, so a
 // version whose type has a short nonce is marked as due for rotation.
 func (m *merger) restoreVersion(o *KeyVersion) {
+	if m.predatesRebuild() && o.IsPendingAdoption() {
+		m.PutVersion(o.AsLost(m.Time))
+		m.report.Versions.Withheld.Add(m.versionName(o))
+		return
+	}
+
 	v := *o
 	v.JWTKID = m.restorableJWTKID(o)
 	if v.Type.ShortNonce() {
@@ -117,6 +129,9 @@ func (m *merger) mergeKey(own, o *Key) {
 	if k.Issuer == "" {
 		k.MergeSettings(own, o)
 	}
+	if m.UsesDevice(&k) {
+		k.AutoRotate = 0
+	}
 	name := m.keyName(k.Mount, k.Name)
 	changed := !msgpack.Equal(&k, own)
 	if changed {
@@ -132,6 +147,7 @@ func (m *merger) mergeKey(own, o *Key) {
 // that is, hold different keys under one version number.
 func (m *merger) mergeVersions(k, o *Key) {
 	signer, forked := m.VersionOf(k, k.SignerNumber()), false
+	signerNumber := k.SignerNumber()
 	var filled []uint32
 	m.backup.EachVersion(o, func(v *KeyVersion) {
 		own := m.VersionOf(k, v.Number)
@@ -152,6 +168,8 @@ func (m *merger) mergeVersions(k, o *Key) {
 			m.fillLost(k, own, v)
 			filled = append(filled, v.Number)
 		case v.IsLost():
+		case own.PublicOnly() && m.violatesDeviceRules(k, v):
+			m.report.Versions.Withheld.Add(m.versionName(v))
 		case own.KID != v.KID: // one of them is a placeholder without a kid
 			if v.State != Destroyed {
 				m.report.Versions.Withheld.Add(m.versionName(v))
@@ -179,12 +197,17 @@ func (m *merger) mergeVersions(k, o *Key) {
 	case signer != nil && m.AtLevel(2):
 		m.mergeSigner(k, signer, o)
 	}
+	m.keepSignerOnDevice(k, o, signerNumber)
+	if !forked {
+		m.mergeMove(k, o)
+	}
 	m.settleFilled(k, o, filled)
 }
 
 // misfits reports whether the backup's version v has a key, iss or kid that the cluster has since given to another.
 func (m *merger) misfits(k *Key, v *KeyVersion) bool {
-	return m.issuers.Clashes(k, v) || k.Outbound && v.TokenKID() != "" && m.KIDInUse(v, v.TokenKID())
+	kidTaken := k.Outbound && v.TokenKID() != "" && m.KIDInUse(v, v.TokenKID())
+	return kidTaken || m.issuers.Clashes(k, v) || m.violatesDeviceRules(k, v)
 }
 
 // eraseCompromised destroys the versions of an issuer's key whose kids the backup bans permanently. The ban shows that a
@@ -217,6 +240,12 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 	}
 	v.FillFrom(own) // either copy may predate the import of the private key, or the certificates
 	v.FillFrom(o)
+	if own.Device != nil { // a readoption may have found the key in another device
+		v.Device = own.Device
+		if v.State != Destroyed {
+			v.Sealed = own.Sealed
+		}
+	}
 	v.OpenPGP = mergeOpenPGP(own.OpenPGP, o.OpenPGP)
 	v.JWTKID = own.JWTKID
 	if v.JWTKID == "" {

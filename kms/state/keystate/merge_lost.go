@@ -38,12 +38,17 @@ func (m *merger) predatesRebuild() bool {
 	return r != nil && m.backup.Cluster.Index < r.At
 }
 
-// KnownToDiffer reports whether two records with one version number are of different keys, or of
-// different algorithms. A placeholder from tombstones below LostLevel may lack a kid.
+// KnownToDiffer reports whether two records with one version number are of different keys or algorithms, or
+// only one is in a device. A placeholder from tombstones below LostLevel may lack a kid.
 func KnownToDiffer(a, b *KeyVersion) bool {
 	x, y := cmp.Or(a.KID, a.LostKID), cmp.Or(b.KID, b.LostKID)
 	otherAlg := a.Alg != b.Alg || a.Alg != "" && a.Type != b.Type
-	return x != "" && y != "" && x != y || otherAlg && !a.IsPlaceholder() && !b.IsPlaceholder()
+	otherKID := x != "" && y != "" && x != y
+	otherStorage := (a.Device == nil) != (b.Device == nil)
+	if a.IsPlaceholder() || b.IsPlaceholder() {
+		return otherKID
+	}
+	return otherKID || otherAlg || otherStorage
 }
 
 // fillLost replaces the placeholder own with the backup's version o, which then waits for EnableRestored.
@@ -52,6 +57,8 @@ func (m *merger) fillLost(k *Key, own, o *KeyVersion) {
 	case o.IsLost():
 	case o.State == Destroyed:
 		m.PutVersion(own.Filled(o))
+	case m.violatesDeviceRules(k, o), own.Filled(o).IsPendingAdoption():
+		m.report.Versions.Withheld.Add(m.versionName(o))
 	case o.State == Pending && m.Time < o.ActiveAt: // a later backup may show that it was activated early
 	case !m.predatesRebuild() || m.KeyBanned(o) || k.Issuer != "" && (m.KIDInUse(own, o.KID) || m.misfits(k, o)):
 		m.report.Versions.Withheld.Add(m.versionName(o))

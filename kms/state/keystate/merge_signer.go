@@ -10,8 +10,10 @@ func (m *merger) mergeSigner(k *Key, own *KeyVersion, o *Key) {
 	theirs, v := m.backup.Version(o.Mount, o.Name, n), m.VersionOf(k, n)
 	if theirs != nil && v != nil && v.KID == theirs.KID {
 		ended := LifecycleRank(own.State) == LifecycleRank(Active) && LifecycleRank(m.VersionOf(k, signer).State) > LifecycleRank(Active)
+		movesToDevice := v.Device != nil && own.Device == nil
+		keepsSigning := !ended && own.State.Produces() && !movesToDevice
 		switch usable := LifecycleRank(v.State) == LifecycleRank(Active); {
-		case usable && n > signer && !ended && own.State.Produces() && (v.SuspendedBy(m.DisasterRecovery) || v.Exhausted()):
+		case usable && n > signer && keepsSigning && (v.SuspendedBy(m.DisasterRecovery) || v.Exhausted()):
 			m.issuers.KeepInactive(k, v)
 		case usable && n > signer:
 			m.issuers.RetireSigner(k, signer, o)

@@ -71,6 +71,10 @@ type KeyVersion struct {
 	// SecretSum is a hash of an imported HMAC secret. Unlike Fingerprint, it is the same however the secret was
 	// imported or padded. It is used only to report copies, is never shown, and is erased with the secret.
 	SecretSum []byte `codec:"S,omitempty"` // field added in feature level 12
+
+	// Device is set if the private key is in a device. Imported is then set too, and Sealed is the encrypted reference
+	// to the key. A destroyed version keeps its Device.
+	Device *Device `codec:"D,omitempty"` // field added in feature level 12
 }
 
 // TokenKID returns the kid by which tokens, responses and audit records name v.
@@ -110,6 +114,7 @@ func (v *KeyVersion) Amendable() bool { return v.State != Compromised && v.State
 func (v *KeyVersion) FillFrom(o *KeyVersion) {
 	if v.PublicOnly() && len(o.Sealed) != 0 {
 		v.Sealed, v.Fingerprint = o.Sealed, o.Fingerprint
+		v.Device = o.Device
 	}
 	if len(v.Certificates) == 0 {
 		v.Certificates = o.Certificates
@@ -126,7 +131,7 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 // MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
-	case v.JWTKID != "" || len(v.SecretSum) != 0:
+	case v.JWTKID != "" || len(v.SecretSum) != 0 || v.Device != nil:
 		return stored.Release07Level
 	case v.OpenPGP != nil:
 		return stored.Release06Level

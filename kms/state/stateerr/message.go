@@ -54,4 +54,17 @@ var messages = map[Refusal]string{
 	ErrForeignBackup:     "the backup belongs to another cluster",
 	ErrNotRestored:       "nothing to enable: no version of this key is currently suspended by a restore",
 	ErrApprovalRequired:  "the approval is no longer valid or has no signatures left; ask for a new one",
+
+	ErrKeyClaimed: "this key was already adopted from a device, and a device key belongs to one key version " +
+		"permanently, even after that version is destroyed; create a new key in the device",
+	ErrKeyInSoftware: "the same private key was also imported as a software key, which could sign without the " +
+		"device; destroy that version first, or create a new key in the device",
+	ErrKeyOnDevice: "the key is stored in a device, so it can't get a software version; " +
+		"create the next key in the device, and adopt it with --device and --device-key",
+	ErrLostDeviceKey: "this name belongs to a device key that was lost in disaster recovery, so a software key can't " +
+		"take it; adopt the key again with --device and --device-key, or choose another name",
+	ErrDevicePeriod: "a key in a device can't rotate automatically, because Signet doesn't create keys there; " +
+		"set the rotation period to 0",
+	ErrAdoptionNotApproved: "the key has an approval rule, and no approved request names this device key's kid; " +
+		"ask for approval with next_kid",
 }

@@ -121,6 +121,17 @@ const (
 	ErrNotRestored     Refusal = "the restore suspended no version of this key, or they were all enabled or given up since"
 )
 
+// Refusals about keys in devices.
+const (
+	ErrKeyClaimed          Refusal = "the device key already has an owner"
+	ErrKeyInSoftware       Refusal = "the device key was also imported as a software key"
+	ErrKeyOnDevice         Refusal = "the key is stored in a device"
+	ErrLostDeviceKey       Refusal = "the name belongs to a lost device key"
+	ErrDevicePeriod        Refusal = "a device key can't rotate automatically"
+	ErrBadDeviceVersion    Refusal = "only an ECDSA or RSA key can be adopted from a device"
+	ErrAdoptionNotApproved Refusal = "the adoption isn't approved"
+)
+
 // Refusals about approval rules and requests.
 const (
 	ErrApprovalRequired Refusal = "the approval has ended or is used up; ask for a new one"

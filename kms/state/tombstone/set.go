@@ -44,7 +44,8 @@ type Key struct {
 	Marks         *keystate.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
 	Created       int64           `json:"created,omitempty"`    // creation time in Unix nanoseconds; 0 below feature level 7
 
-	Approval *approval.KeyRule `json:"approval,omitempty"` // from feature level 11
+	Approval    *approval.KeyRule `json:"approval,omitempty"`     // from feature level 11
+	DeviceSince uint32            `json:"device_since,omitempty"` // see keystate.Key; from feature level 12
 }
 
 // Identity tells which key material a version number stands for, so that only that material can

@@ -173,6 +173,9 @@ func (t *Set) addRecord(l *tombstoneLine) (position, error) {
 		if !validNames(k.Mount, k.Name) || k.Latest == 0 || k.MinAvailable > k.Latest || k.Issuer != "" && k.Issuer != k.Name {
 			return position{}, badLine("key has an invalid name or versions")
 		}
+		if k.DeviceSince > k.Latest {
+			return position{}, badLine("key moved to a device after its latest version")
+		}
 		if k.Approval != nil && !k.Approval.Valid() {
 			return position{}, badLine("key has an invalid approval rule")
 		}
