@@ -1,5 +1,6 @@
 // Package wrap implements seal.Wrapper for auto-unseal. [Transit] uses the transit engine of an
-// external Signet, Vault or OpenBao. [Exec] runs a command.
+// external Signet, Vault or OpenBao. [Exec] runs a command. [StartChild] applies the same checks and
+// filters to the long-lived program of a signing device.
 //
 // It never retains or stores a root key and never logs. The external KMS's token is sent only in
 // request headers to that KMS. Validating an unwrapped key is left to package seal.

@@ -70,14 +70,10 @@ func NewExec(c ExecConfig) (*Exec, error) {
 	if seal.CheckName(e.name) != nil {
 		return nil, fieldError("name", "must be 1 to 128 letters, digits, dots, hyphens, underscores, and slashes")
 	}
-	trusted := trustedUsers()
-	if os.Geteuid() == 0 {
-		trusted = withOwnerOf(c.DataDir, trusted)
-	}
-	if err := checkCommand(c.Wrap, trusted); err != nil {
+	if err := CheckCommand(c.Wrap, c.DataDir); err != nil {
 		return nil, fieldError("wrap", "%v", err)
 	}
-	if err := checkCommand(c.Unwrap, trusted); err != nil {
+	if err := CheckCommand(c.Unwrap, c.DataDir); err != nil {
 		return nil, fieldError("unwrap", "%v", err)
 	}
 	return e, nil

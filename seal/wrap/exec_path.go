@@ -24,6 +24,15 @@ func withOwnerOf(path string, users []int) []int {
 	return users
 }
 
+// CheckCommand validates a command from the server's configuration. See ExecConfig.DataDir for dataDir.
+func CheckCommand(command []string, dataDir string) error {
+	trusted := trustedUsers()
+	if os.Geteuid() == 0 {
+		trusted = withOwnerOf(dataDir, trusted)
+	}
+	return checkCommand(command, trusted)
+}
+
 // checkCommand rejects a command that an untrusted user could replace.
 func checkCommand(command []string, trusted []int) error {
 	if len(command) == 0 || !filepath.IsAbs(command[0]) {
@@ -80,13 +89,13 @@ func checkEntry(path string, info os.FileInfo, trusted []int) error {
 	plainDir := info.IsDir() && info.Mode()&os.ModeSticky == 0
 	switch {
 	case !slices.Contains(trusted, owner(info)):
-		return fmt.Errorf("%s belongs to user %d, who could replace the command and get the root key; it must belong to root or to the server's user", path, owner(info))
+		return fmt.Errorf("%s belongs to user %d, who could replace the command and get your secrets; it must belong to root or to the server's user", path, owner(info))
 	case info.Mode().IsRegular() && perm&0o022 != 0:
-		return fmt.Errorf("%s can be written by others (mode %04o), who could change the command to steal the root key; run chmod go-w on it", path, perm)
+		return fmt.Errorf("%s can be written by others (mode %04o), who could change the command to steal your secrets; run chmod go-w on it", path, perm)
 	case plainDir && perm&0o002 != 0:
-		return fmt.Errorf("any user can replace the command in %s (mode %04o) to steal the root key; run chmod go-w on it", path, perm)
+		return fmt.Errorf("any user can replace the command in %s (mode %04o) to steal your secrets; run chmod go-w on it", path, perm)
 	case plainDir && perm&0o020 != 0:
-		return fmt.Errorf("the group of %s (mode %04o) can replace the command to steal the root key; run chmod g-w on it, or move the command", path, perm)
+		return fmt.Errorf("the group of %s (mode %04o) can replace the command to steal your secrets; run chmod g-w on it, or move the command", path, perm)
 	}
 	return nil
 }

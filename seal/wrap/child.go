@@ -1,0 +1,82 @@
+package wrap
+
+import (
+	"fmt"
+	"net"
+	"os/exec"
+	"runtime"
+)
+
+// A Child is a long-lived program that is connected to the server by a socket on its descriptor 3. Its stdout is
+// discarded, because a vendor's library may print there.
+type Child struct {
+	net.Conn
+
+	cmd    *exec.Cmd
+	stderr *boundedBuffer
+	exited chan struct{}
+}
+
+// StartChild starts command with the same path checks and environment as a seal's commands. The caller must close the
+// Child. On Linux, the kernel kills the program if the server dies or replaces its process.
+func StartChild(command []string) (*Child, error) {
+	if err := checkCommand(command, trustedUsers()); err != nil {
+		return nil, err
+	}
+
+	c := &Child{
+		cmd:    exec.Command(command[0], command[1:]...),
+		stderr: &boundedBuffer{limit: maxStderr, overflow: func() {}},
+		exited: make(chan struct{}),
+	}
+	c.cmd.Dir = "/"
+	c.cmd.Env = environment()
+	c.cmd.Stderr = c.stderr
+	c.cmd.WaitDelay = afterKill
+
+	started := make(chan error)
+	go c.run(started)
+	if err := <-started; err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *Child) run(started chan<- error) {
+	// Linux kills the program when the thread that started it ends, so that thread must not be given to other work.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+
+	var err error
+	c.Conn, err = startConnected(c.cmd)
+	started <- err
+	if err != nil {
+		return
+	}
+
+	_ = c.cmd.Wait() // Outcome reports the status
+	killGroup(c.cmd)
+	close(c.exited)
+}
+
+// Kill kills the program and its process group, without waiting.
+func (c *Child) Kill() {
+	if c.cmd.Process.Kill() == nil {
+		killGroup(c.cmd)
+	}
+}
+
+// Exited returns a channel that is closed once the program has exited.
+func (c *Child) Exited() <-chan struct{} { return c.exited }
+
+// Outcome waits for the program to exit. It returns a summary that is safe to show, and the filtered stderr, which
+// belongs only in the server log.
+func (c *Child) Outcome() (summary, stderr string) {
+	<-c.exited
+
+	summary = "its program was killed by a signal"
+	if status := c.cmd.ProcessState.ExitCode(); status >= 0 {
+		summary = fmt.Sprintf("its program exited with status %d%s", status, statusMeaning(status))
+	}
+	return summary, sanitizeStderr(c.stderr.contents())
+}
