@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit/ship"
 	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
@@ -68,6 +69,8 @@ type Config struct {
 	Peers       []Peer // if there are any, a new node waits to join their cluster
 
 	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
+
+	Devices []device.Config // the HSMs that contain signing keys
 
 	Metrics []prometheus.Collector // the daemon's own metrics, which the node serves with its others
 

@@ -113,6 +113,8 @@ func (u *Use) admitCipher(action pass.Action, v *keystate.KeyVersion, operation 
 		return nil, unknownType(v.Type)
 	case !v.Type.Encrypts():
 		return nil, unsupported(v.Type, operation)
+	case v.Device != nil: // the public key could encrypt, but nothing could decrypt the result
+		return nil, ErrDeviceKey
 	}
 	return s, nil
 }

@@ -53,6 +53,10 @@ var (
 	// ErrPublicOnly means that an operation needs the private key or the HMAC key of a version that
 	// has neither. It wraps ErrUnsupported.
 	ErrPublicOnly = fmt.Errorf("a key version that has only a public key %w this operation; import its private key with import_version", ErrUnsupported)
+	// ErrDeviceKey means that a version in a device was asked to do something other than sign or verify. It wraps
+	// ErrUnsupported.
+	ErrDeviceKey = fmt.Errorf("a key version in a device %w this operation, because it can only sign and verify; "+
+		"use a software key", ErrUnsupported)
 	// ErrUnwrap is returned for every failure to unwrap an imported key. Distinguishing the causes
 	// would create a decryption oracle (Bleichenbacher 1998, Manger 2001).
 	ErrUnwrap = errors.New("can't unwrap the ciphertext; check that it is unmodified, " +

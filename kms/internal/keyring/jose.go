@@ -50,6 +50,13 @@ func algKty(t keystate.KeyType) string {
 // (section 3.2).
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
 func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
+	if v.Device != nil {
+		if err := CheckAlg(v.Type, alg); err != nil {
+			return nil, err
+		}
+		return u.signInDevice(v, joseOptions(alg), input)
+	}
+
 	release, err := u.acquireCPU(v)
 	if err != nil {
 		return nil, err

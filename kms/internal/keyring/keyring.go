@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/signet-kms/signet/client/redact"
+	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
@@ -18,20 +19,28 @@ type Keyring struct {
 	// session is nil while sealed. It holds all plaintext keys, so clearing it drops them.
 	// Operations in progress finish with their own references.
 	session atomic.Pointer[session]
+	devices *device.Set // their programs run from Unseal until Seal
 }
 
-// New makes a sealed Keyring.
-func New() *Keyring { return &Keyring{} }
+// New makes a sealed Keyring that has no devices.
+func New() *Keyring { return WithDevices(&device.Set{}) }
+
+// WithDevices makes a sealed Keyring that can also sign with the keys in devices.
+func WithDevices(devices *device.Set) *Keyring { return &Keyring{devices: devices} }
 
 // Unseal enables operations and discards any cached keys. The Keyring uses the given barrier until
 // Seal is called. The caller is responsible for wiping the barrier.
 func (k *Keyring) Unseal(b *barrier.Barrier) {
+	k.devices.Start()
 	k.session.Swap(&session{b: b, entries: make(map[versionKey]*entry)}).end()
 }
 
 // Seal drops the barrier and all plaintext keys. Operations in progress finish, and later ones fail
 // with ErrSealed. Call Collect afterwards unless the process is exiting.
-func (k *Keyring) Seal() { k.session.Swap(nil).end() }
+func (k *Keyring) Seal() {
+	k.session.Swap(nil).end()
+	k.devices.Stop()
+}
 
 // Collect runs the garbage collector and returns free pages to the OS. It is needed after Seal,
 // because crypto/ecdsa and crypto/ed25519 cache a copy of each key until the original is collected.
@@ -168,8 +177,11 @@ func (s *session) insert(v *keystate.KeyVersion, made *entry) (use, replaced *en
 }
 
 // secret returns the version's private key, decrypting it on first use. On failure it returns
-// ErrPublicOnly, ErrDamaged or a barrier error.
+// ErrDeviceKey, ErrPublicOnly, ErrDamaged or a barrier error.
 func (s *session) secret(v *keystate.KeyVersion) (*secret, error) {
+	if v.Device != nil {
+		return nil, ErrDeviceKey
+	}
 	if v.Imported && v.PublicOnly() {
 		return nil, ErrPublicOnly
 	}

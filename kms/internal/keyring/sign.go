@@ -15,8 +15,12 @@ import (
 // DER, or R || S if o.JWS is set. Ed25519 signatures are 64 bytes (RFC 8032), and RSA signatures
 // are as long as the modulus. ML-DSA signatures are hedged, and cover the input itself (FIPS 204).
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
-// Options.CheckSign.
+// Options.CheckSign. For a version in a device, see signInDevice.
 func (u *Use) Sign(v *keystate.KeyVersion, o Options, input []byte) ([]byte, error) {
+	if v.Device != nil {
+		return u.signInDevice(v, o, input)
+	}
+
 	release, err := u.acquireCPU(v)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package keyring
 import (
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
@@ -20,6 +21,8 @@ type Use struct {
 	closed atomic.Bool
 
 	request Request // see ChargeTo; may be nil
+
+	deviceDeadline atomic.Pointer[time.Time] // see deviceBudget; nil until a device is used
 }
 
 // Open exchanges a single-use pass for a Use, which permits one action on one key. The key's ID has

@@ -32,12 +32,18 @@ type Node struct {
 
 	Witnesses []witness.Witness // take effect at the next Open
 	KeepSize  int64             // of the audit log; likewise
+	Devices   []kms.Device      // likewise
 }
 
 // NewNode returns an initialized, unsealed node that is closed when the test ends.
 func NewNode(t testing.TB) *Node {
 	t.Helper()
-	n := &Node{T: t, Dir: t.TempDir()}
+	return newNode(t, nil)
+}
+
+func newNode(t testing.TB, devices []kms.Device) *Node {
+	t.Helper()
+	n := &Node{T: t, Dir: t.TempDir(), Devices: devices}
 	n.Open()
 	made, err := n.Sealing.Init(t.Context(), node.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
@@ -61,6 +67,7 @@ func (n *Node) Open() {
 		Audit:  audit.Options{Dir: filepath.Join(n.Dir, "audit"), Durability: audit.DurabilityOS, KeepSize: n.KeepSize},
 		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", Witnesses: n.Witnesses, Loopback: true,
 		OutboundTimeout: time.Minute, // a busy machine must not end a request that a test holds open
+		Devices:         n.Devices,
 	})
 	if err != nil {
 		n.T.Fatal(err)

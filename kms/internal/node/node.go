@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -28,6 +29,7 @@ type Node struct {
 	Audit    *audit.Log
 	Gate     *gate.Gate
 	Keys     *keyring.Keyring
+	Devices  *device.Set
 	Store    *raftstore.Store
 	Machine  *machine.Machine
 	Replica  *replica.Replica
@@ -60,8 +62,10 @@ func Open(cfg config.Config) (*Node, error) {
 	if err != nil {
 		return nil, errors.Join(err, r.Store().Close())
 	}
+	devices := device.NewSet(cfg.Devices, log, loginTurn(r.Store()))
 	n := &Node{
-		Config: cfg, Log: log, Audit: records, Gate: gate.New(records), Keys: keyring.New(),
+		Config: cfg, Log: log, Audit: records, Gate: gate.New(records),
+		Keys: keyring.WithDevices(devices), Devices: devices,
 		Store: r.Store(), Machine: r.Machine(), Replica: r, Proposer: replica.NewProposer(r),
 		CPU: fairshare.New(runtime.GOMAXPROCS(0)), Keygen: fairshare.New(keygenSlots()),
 		Due: make(chan struct{}, 1), fatal: make(chan error, 1),

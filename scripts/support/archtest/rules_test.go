@@ -7,7 +7,8 @@ import "regexp"
 // layers lists the layers from the top. No package imports one of a layer above its own. The longest
 // matching path decides, so a new package of operations, or of the state, needs no entry.
 var layers = []struct{ name, paths string }{
-	{"tests and tools", "scripts docs/examples api/apitest api/console/consoletest cmd/signet/internal/certtest cmd/signet/internal/ptytest kms/internal/kmstest"},
+	{"tests and tools", "scripts docs/examples api/apitest api/console/consoletest cmd/signet/internal/certtest cmd/signet/internal/ptytest kms/internal/kmstest " +
+		"kms/internal/device/devicetest"},
 	{"binary", "cmd"},
 	{"HTTP", "api"},
 	{"operations", "kms kms/internal/rootkey kms/internal/scheduler"},
@@ -71,6 +72,7 @@ var restricted = []struct {
 			`|^client/mldsakey\.\w*Private`,
 		[]string{
 			"kms/internal/keyring/",
+			"kms/internal/device/devicetest/",                                       // plays an HSM
 			"cmd/signet/server/certificate/saved.go",                                // passes the TLS key on after a seal
 			"kms/internal/clusterca/",                                               // handles the key of the cluster CA
 			"kms/internal/credential/grant_token.go",                                // seals refresh tokens with Tink's AES-SIV
@@ -104,6 +106,12 @@ var restricted = []struct {
 		[]string{"client/golangjwt/", "client/gojose/", "kms/", "cmd/", "api/", "scripts/", "docs/examples/"},
 	},
 	{"only the gate checks policy first", `^kms/internal/pass\.Mint$`, []string{"kms/internal/gate/"}},
+	{
+		"only the keyring asks a device to sign, because it requires a Pass and verifies the result",
+		`^kms/internal/device\.Sign$`,
+		[]string{"kms/internal/keyring/"},
+	},
+	{"a second connection to a device could sign", `^seal/wrap\.StartChild$`, []string{"kms/internal/device/"}},
 	{"raft stays behind raftstore", `^github.com/hashicorp/raft`, []string{"raftstore/"}},
 	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go"}},
 }
