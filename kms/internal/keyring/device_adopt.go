@@ -25,13 +25,15 @@ type Adoption struct {
 	PSS    bool             // an RSA key must be able to sign with PSS, rather than with PKCS #1 v1.5
 
 	// Check rejects a key that already has an owner. It runs before the test signature, because a key with an approval
-	// rule would otherwise sign without an approval (invariant 13).
+	// rule would otherwise sign without an approval (invariant 13). It may change Number and KID, to bring back a version
+	// that was lost in disaster recovery.
 	Check func(*Adopted) error
 }
 
 // Adopted is a device key as a new version in its stored form.
 type Adopted struct {
 	Generated
+	Number     uint32
 	Type       keystate.KeyType
 	Device     *keystate.Device
 	TestDigest []byte // the SHA-256 digest that the device is asked to sign as a test
@@ -63,14 +65,19 @@ func (k *Keyring) Adopt(
 	if err != nil {
 		return nil, errs.InField("device_key", err)
 	}
-	if err := checkNew(mount, name, number, adopted.Type); err != nil {
+
+	adopted.Number = number
+	if err := a.Check(adopted); err != nil {
+		return nil, err
+	}
+	if err := checkNew(mount, name, adopted.Number, adopted.Type); err != nil {
 		return nil, err
 	}
 
 	adopted.Sealed, err = s.sealReference(&keystate.KeyVersion{
 		Mount:  mount,
 		Name:   name,
-		Number: number,
+		Number: adopted.Number,
 		Public: adopted.Public,
 		Device: adopted.Device,
 	})
@@ -78,9 +85,6 @@ func (k *Keyring) Adopt(
 		return nil, err
 	}
 
-	if err := a.Check(adopted); err != nil {
-		return nil, err
-	}
 	if err := k.testSignature(ctx, adopted, Options{PKCS1v15: !a.PSS}); err != nil {
 		return nil, err
 	}
