@@ -1,25 +1,28 @@
 // Signet-seal-pkcs11 wraps and unwraps Signet's root key with an AES key in a PKCS #11 token. The
-// server runs it as the commands of a seal "exec"; see docs/auto-unseal.md.
+// server runs it as the commands of a seal "exec"; see docs/auto-unseal.md. As the command of a device,
+// it signs with the token's ECDSA and RSA keys; see serve.go and kms/internal/device/DESIGN.md.
 //
 // It is a module of its own, and needs cgo to load the token's library. Its tests with real servers
 // are in api/apitest/deployment.
 package main
 
 import (
-	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"unicode"
 )
 
 const usage = `usage: signet-seal-pkcs11 wrap|unwrap --module FILE --token LABEL --key LABEL --pin-file FILE
+       signet-seal-pkcs11 serve --module FILE --token LABEL --pin-file FILE
 
-Encrypts or decrypts stdin with AES-GCM in a PKCS #11 token, and writes the result to
-stdout. Use it as the command of an "exec" seal to auto-unseal Signet with an HSM.
+wrap and unwrap encrypt or decrypt stdin with AES-GCM in a PKCS #11 token, and write the
+result to stdout. Use them as the commands of an "exec" seal to auto-unseal Signet.
+
+serve signs with the token's ECDSA and RSA keys. Use it as the command of a "device" block
+in the server's configuration. The server starts it, so you don't run it yourself.
 
   --module FILE     the absolute path of the token's PKCS #11 library
   --token LABEL     the label of the token
@@ -63,66 +66,91 @@ func main() {
 	}
 }
 
+// options are the command line's arguments.
+type options struct {
+	verb    string
+	library string
+	token   string
+	key     string
+	pinFile string
+}
+
 func run(args []string, stdin io.Reader, stdout io.Writer) error {
 	if len(args) > 0 && (args[len(args)-1] == "--help" || args[len(args)-1] == "-h") {
 		_, err := io.WriteString(stdout, usage)
 		return err
 	}
+
+	o, err := parseOptions(args)
+	if err != nil {
+		return err
+	}
+	if o.verb == "serve" {
+		return serve(o)
+	}
+	return wrapOrUnwrap(o, stdin, stdout)
+}
+
+func parseOptions(args []string) (o options, err error) {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.SetOutput(io.Discard) // it would quote arguments, and a wrong one may be a PIN
-	module, token, key, pinFile := flags.String("module", "", ""), flags.String("token", "", ""), flags.String("key", "", ""), flags.String("pin-file", "", "")
-	if len(args) == 0 || args[0] != "wrap" && args[0] != "unwrap" || flags.Parse(args[1:]) != nil || flags.NArg() > 0 ||
-		*module == "" || *token == "" || *key == "" || *pinFile == "" {
-		return fail(exitUsage, "expected wrap or unwrap, followed by --module, --token, --key, and --pin-file; see --help")
+	flags.StringVar(&o.library, "module", "", "")
+	flags.StringVar(&o.token, "token", "", "")
+	flags.StringVar(&o.pinFile, "pin-file", "", "")
+
+	if len(args) > 0 {
+		o.verb = args[0]
 	}
-	if !filepath.IsAbs(*module) {
-		return fail(exitUsage, "--module needs an absolute path")
+	required := "--module, --token, and --pin-file"
+	switch o.verb {
+	case "serve":
+	case "wrap", "unwrap":
+		flags.StringVar(&o.key, "key", "", "")
+		required = "--module, --token, --key, and --pin-file"
+	default:
+		return o, fail(exitUsage, "expected wrap, unwrap, or serve; see --help")
 	}
-	pin, err := readPIN(*pinFile)
+
+	err = flags.Parse(args[1:])
+	missing := false
+	flags.VisitAll(func(f *flag.Flag) { missing = missing || f.Value.String() == "" })
+	if err != nil || missing || flags.NArg() > 0 {
+		return o, fail(exitUsage, "%s needs %s, and takes no other arguments; see --help", o.verb, required)
+	}
+	if !filepath.IsAbs(o.library) {
+		return o, fail(exitUsage, "--module needs an absolute path")
+	}
+	return o, nil
+}
+
+func wrapOrUnwrap(o options, stdin io.Reader, stdout io.Writer) error {
+	pin, err := readPIN(o.pinFile)
 	if err != nil {
 		return err
 	}
+
 	in, err := io.ReadAll(io.LimitReader(stdin, maxInput+1))
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case len(in) == 0:
+		return fail(exitRejected, "there is nothing to %s, because stdin is empty; pipe the data into this command", o.verb)
+	case len(in) > maxInput:
+		return fail(exitRejected, "can't %s the data on stdin, because it is larger than %d KiB", o.verb, maxInput>>10)
 	}
-	if len(in) == 0 || len(in) > maxInput {
-		return fail(exitRejected, "the input is empty or too long")
-	}
+
 	operation := unwrap
-	if args[0] == "wrap" {
+	if o.verb == "wrap" {
 		operation = wrap
 	}
 	var out []byte
-	err = withKey(*module, *token, *key, pin, func(s session) (err error) {
+	err = withKey(o.library, o.token, o.key, pin, func(s session) (err error) {
 		out, err = operation(s, in)
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("key %s in token %s: %w", *key, *token, err)
+		return fmt.Errorf("key %s in token %s: %w", o.key, o.token, err)
 	}
 	_, err = stdout.Write(out)
 	return err
-}
-
-// readPIN returns the one line of a file. It refuses what cannot be the PIN, because a token counts
-// wrong ones. Its errors omit the path, in case that is the PIN itself.
-func readPIN(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", fail(exitUsage, "cannot open the PIN file: %w", errors.Unwrap(err))
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err != nil || info.Mode().Perm()&0o027 != 0 {
-		return "", fail(exitUsage, "other users have access to the PIN file; run chmod g-w,o= on it")
-	}
-	text, err := io.ReadAll(io.LimitReader(f, maxPIN+1))
-	if err != nil {
-		return "", fail(exitUsage, "cannot read the PIN file: %w", errors.Unwrap(err))
-	}
-	pin := bytes.TrimRight(bytes.TrimPrefix(text, []byte("\ufeff")), "\r\n")
-	if len(pin) == 0 || len(text) > maxPIN || bytes.ContainsFunc(pin, unicode.IsControl) {
-		return "", fail(exitUsage, "the PIN file must contain only the PIN, as one line of plain text")
-	}
-	return string(pin), nil
 }

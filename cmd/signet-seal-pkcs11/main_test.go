@@ -38,7 +38,10 @@ func TestPINFile(t *testing.T) {
 		{"hidden", 0o660, "", "other users"},
 		{"\n", 0o600, "", "one line"},
 		{"hidden\nhidden\n", 0o600, "", "one line"},
-		{"\xff\xfeh\x00i\x00", 0o600, "", "one line"},
+		{"\xff\xfeh\x00i\x00\r\x00\n\x00", 0o600, "hi", ""},
+		{"\xfe\xff\x00h\x00i", 0o600, "hi", ""},
+		{"\xff\xfeh\x00i", 0o600, "", "one line"},
+		{"h\x00i\x00", 0o600, "", "one line"},
 		{strings.Repeat("hidden", maxPIN), 0o600, "", "one line"},
 	} {
 		pin, err := readPIN(writeFile(t, c.text, c.mode))
@@ -63,7 +66,11 @@ func TestRefusedCalls(t *testing.T) {
 		{"wrap" + key + "m.so --pin-file " + pin, "x", "absolute path", exitUsage},
 		{"wrap" + key + pin + ".so --pin-file " + pin, "x", "no such file", exitUsage},
 		{"wrap" + key + pin + " --pin-file " + pin, "x", "a Cryptoki module", exitUsage},
-		{"unwrap" + key + "/m --pin-file " + pin, "", "empty or too long", exitRejected},
+		{"unwrap" + key + "/m --pin-file " + pin, "", "stdin is empty", exitRejected},
+		{"wrap" + key + "/m --pin-file " + pin, strings.Repeat("x", maxInput+1), "larger than", exitRejected},
+		{"serve" + key + "/m --pin-file " + pin, "", "no other arguments", exitUsage},
+		{"serve --token t --module /m", "", "--pin-file", exitUsage},
+		{"serve --token t --module /m --pin-file hidden", "", "absolute path", exitUsage},
 	} {
 		err := run(strings.Fields(c.args), strings.NewReader(c.stdin), io.Discard)
 		if statusOf(err) != c.status || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hidden") {

@@ -17,25 +17,19 @@ type session struct {
 
 // withKey loads the library, logs in to the token, finds the key and calls use.
 func withKey(library, token, key, pin string, use func(session) error) error {
-	module := pkcs11.New(library)
-	if module == nil {
-		if _, err := os.Stat(library); err != nil {
-			return fail(exitUsage, "cannot load the library: %w", errors.Unwrap(err))
-		}
-		return fail(exitUsage, "cannot load the library: check that it is a Cryptoki module for this machine, and run ldd on it to find missing dependencies")
+	module, err := loadModule(library)
+	if err != nil {
+		return err
 	}
 	defer module.Destroy()
-	if err := module.Initialize(); err != nil {
-		return fail(exitUnavailable, "the library failed to initialize; check its own configuration\n%w", err)
-	}
 	defer module.Finalize() // also ends the session and the login
 	slot, err := findToken(module, token)
 	if err != nil {
 		return err
 	}
 	s := session{module: module}
-	if s.handle, err = module.OpenSession(slot, pkcs11.CKF_SERIAL_SESSION); err != nil {
-		return fail(exitUnavailable, "can't open a session with the token\n%w", err)
+	if s.handle, err = openSession(module, slot); err != nil {
+		return err
 	}
 	if err := module.Login(s.handle, pkcs11.CKU_USER, pin); err != nil && !errors.Is(err, pkcs11.Error(pkcs11.CKR_USER_ALREADY_LOGGED_IN)) {
 		return explain(err)
@@ -44,6 +38,36 @@ func withKey(library, token, key, pin string, use func(session) error) error {
 		return err
 	}
 	return use(s)
+}
+
+// loadModule loads and initializes a library.
+func loadModule(library string) (*pkcs11.Ctx, error) {
+	module := pkcs11.New(library)
+	if module == nil {
+		if _, err := os.Stat(library); err != nil {
+			return nil, fail(exitUsage, "cannot load the library: %w", errors.Unwrap(err))
+		}
+		return nil, fail(exitUsage, "cannot load the library: check that it is a Cryptoki module for this machine, and run ldd on it to find missing dependencies")
+	}
+	if err := module.Initialize(); err != nil {
+		module.Destroy()
+		return nil, fail(exitUnavailable, "the library failed to initialize; check its own configuration\n%w", err)
+	}
+	return module, nil
+}
+
+// openSession prefers a read-only session. Some tokens reject those, and others reject writable ones.
+func openSession(module *pkcs11.Ctx, slot uint) (pkcs11.SessionHandle, error) {
+	handle, readOnlyErr := module.OpenSession(slot, pkcs11.CKF_SERIAL_SESSION)
+	if readOnlyErr == nil {
+		return handle, nil
+	}
+
+	handle, err := module.OpenSession(slot, pkcs11.CKF_SERIAL_SESSION|pkcs11.CKF_RW_SESSION)
+	if err != nil {
+		return 0, fail(exitUnavailable, "can't open a session with the token\n%w", readOnlyErr)
+	}
+	return handle, nil
 }
 
 // findToken returns the slot of the one token with that label. Slot numbers change between starts.

@@ -1,0 +1,144 @@
+package main
+
+import (
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/miekg/pkcs11"
+)
+
+// maxSessions allows for the largest max_parallel, and a probe.
+const maxSessions = 64 + 1
+
+// A device is the token that serve signs with. It never logs in twice: the server replaces the whole process instead.
+type device struct {
+	options
+
+	setup  sync.RWMutex // write-locked while load and logIn set the fields below
+	module *pkcs11.Ctx
+	pin    string // empty once it has been tried
+	slot   uint
+	idle   chan pkcs11.SessionHandle // nil until the login has succeeded
+
+	keys sync.Map // label → privateKey, because a search can take as long as a signature
+}
+
+// load reads the PIN and loads the library. It returns a value that changes whenever the PIN file is saved.
+func (d *device) load() (revision string, err error) {
+	d.setup.Lock()
+	defer d.setup.Unlock()
+
+	if info, err := os.Stat(d.pinFile); err == nil { // readPIN reports the error
+		revision = strconv.FormatInt(info.ModTime().UnixNano(), 10)
+	}
+	d.pin, err = readPIN(d.pinFile)
+	if err != nil {
+		return "", err
+	}
+
+	d.module, err = loadModule(d.library)
+	return revision, err
+}
+
+// logIn tries the PIN, unless a wrong one would lock the token.
+func (d *device) logIn() (err error) {
+	d.setup.Lock()
+	defer d.setup.Unlock()
+
+	pin := d.pin
+	d.pin = ""
+	if d.module == nil || pin == "" {
+		return protocolError.errorf("its program didn't expect a login")
+	}
+
+	d.slot, err = findToken(d.module, d.token)
+	if err != nil {
+		return err
+	}
+	handle, err := openSession(d.module, d.slot)
+	if err != nil {
+		return err
+	}
+
+	err = d.module.Login(handle, pkcs11.CKU_USER, pin)
+	switch {
+	case err == nil, codeOf(err) == pkcs11.CKR_USER_ALREADY_LOGGED_IN:
+		d.idle = make(chan pkcs11.SessionHandle, maxSessions)
+		d.idle <- handle
+		return nil
+	case !d.mayHaveCounted(err):
+		return unreachable.errorf("can't log in to the token (%w)", err)
+	case strings.Trim(pin, ` "'`) != pin:
+		return wrongPIN.errorf("the spaces or quotes around the PIN in its file count as part of the PIN (%w)", err)
+	}
+	return wrongPIN.errorf("the login failed (%w)", err)
+}
+
+// mayHaveCounted reports whether a failed login may have used up one of the token's PIN attempts.
+func (d *device) mayHaveCounted(loginErr error) bool {
+	code := codeOf(loginErr)
+	switch code {
+	case pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE, pkcs11.CKR_PIN_EXPIRED,
+		pkcs11.CKR_PIN_LOCKED:
+		return true
+	}
+	if code >= pkcs11.CKR_VENDOR_DEFINED {
+		return true
+	}
+
+	info, err := d.module.GetTokenInfo(d.slot)
+	return err == nil && info.Flags&pkcs11.CKF_USER_PIN_COUNT_LOW != 0
+}
+
+// withSession calls use with a session that no other operation is using. All sessions share the one login.
+func (d *device) withSession(use func(session) error) error {
+	d.setup.RLock()
+	defer d.setup.RUnlock()
+	if d.idle == nil {
+		return protocolError.errorf("its program isn't logged in")
+	}
+
+	handle := d.takeSession()
+	defer func() { d.idle <- handle }()
+	return use(session{module: d.module, handle: handle})
+}
+
+func (d *device) takeSession() pkcs11.SessionHandle {
+	select {
+	case handle := <-d.idle:
+		return handle
+	default:
+	}
+
+	handle, err := openSession(d.module, d.slot)
+	if err != nil {
+		return <-d.idle // the token allows fewer sessions than max_parallel
+	}
+	return handle
+}
+
+// probe checks the login, and forgets the labels in case one has moved to another key.
+func (d *device) probe(s session) error {
+	d.keys.Clear()
+
+	info, err := s.module.GetSessionInfo(s.handle)
+	if err != nil {
+		return err
+	}
+	if info.State == pkcs11.CKS_RO_PUBLIC_SESSION || info.State == pkcs11.CKS_RW_PUBLIC_SESSION {
+		return sessionLost.errorf("the token has ended the login")
+	}
+
+	// A library can report a session's state from memory, but a search normally reaches the token.
+	_, err = s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_LABEL, "signet probe")
+	return err
+}
+
+// close ends the sessions, of which a token may have only a few.
+func (d *device) close() {
+	if d.module != nil {
+		_ = d.module.Finalize()
+	}
+}

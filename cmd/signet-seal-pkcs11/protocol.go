@@ -1,0 +1,104 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/miekg/pkcs11"
+)
+
+// kms/internal/device/protocol.go documents these messages, and failure.go beside it documents the causes.
+const protocolVersion = 1
+
+type request struct {
+	ID     uint64 `json:"id"`
+	Op     string `json:"op"`
+	Key    string `json:"key"`
+	Scheme string `json:"scheme"`
+	Hash   string `json:"hash"`
+	Salt   uint   `json:"salt"`
+	Digest []byte `json:"digest"`
+}
+
+type response struct {
+	ID         uint64       `json:"id"`
+	Error      cause        `json:"error,omitempty"`
+	Message    string       `json:"message,omitempty"`
+	Version    int          `json:"version,omitempty"`
+	Credential string       `json:"credential,omitempty"`
+	Key        *description `json:"key,omitempty"`
+	Signature  []byte       `json:"signature,omitempty"`
+}
+
+type description struct {
+	Public           []byte `json:"public"`
+	Local            bool   `json:"local"`
+	AlwaysSensitive  bool   `json:"always_sensitive"`
+	NeverExtractable bool   `json:"never_extractable"`
+	Manufacturer     string `json:"manufacturer"`
+	Model            string `json:"model"`
+	Serial           string `json:"serial"`
+}
+
+// A cause tells the server how to react to an error.
+type cause string
+
+const (
+	startFailed   cause = "start_failed"
+	protocolError cause = "protocol_error"
+	unreachable   cause = "unreachable"
+	sessionLost   cause = "session_lost"
+	wrongPIN      cause = "wrong_pin"
+	pinLocked     cause = "pin_locked"
+	keyNotFound   cause = "key_not_found"
+	keyAmbiguous  cause = "key_ambiguous"
+	keyUnusable   cause = "key_unusable"
+	unsupported   cause = "unsupported"
+	failed        cause = "failed"
+)
+
+type causeError struct {
+	cause cause
+	error
+}
+
+func (c cause) errorf(format string, args ...any) causeError {
+	return causeError{c, fmt.Errorf(format, args...)}
+}
+
+// classify gives any error a cause and an explanation.
+func classify(err error) causeError {
+	if known, ok := errors.AsType[causeError](err); ok {
+		return known
+	}
+
+	shared, _ := errors.AsType[failure](err) // from the code that wrap and unwrap use too
+	switch shared.status {
+	case exitUsage:
+		return causeError{startFailed, err}
+	case exitUnavailable:
+		return causeError{unreachable, err}
+	case exitDenied:
+		return causeError{pinLocked, err}
+	}
+
+	switch codeOf(err) {
+	case pkcs11.CKR_SESSION_HANDLE_INVALID, pkcs11.CKR_SESSION_CLOSED, pkcs11.CKR_USER_NOT_LOGGED_IN,
+		pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED, pkcs11.CKR_OPERATION_ACTIVE:
+		return sessionLost.errorf("the session with the token is no longer valid (%w)", err)
+	case pkcs11.CKR_DEVICE_ERROR, pkcs11.CKR_DEVICE_REMOVED, pkcs11.CKR_TOKEN_NOT_PRESENT, pkcs11.CKR_SLOT_ID_INVALID:
+		return unreachable.errorf("the token is not responding (%w)", err)
+	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_KEY_TYPE_INCONSISTENT, pkcs11.CKR_KEY_SIZE_RANGE:
+		return keyUnusable.errorf("the token doesn't allow this key to sign (%w)", err)
+	case pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID, pkcs11.CKR_ARGUMENTS_BAD,
+		pkcs11.CKR_DATA_LEN_RANGE:
+		return unsupported.errorf("the token doesn't offer this kind of signature with this key (%w)", err)
+	}
+	return failed.errorf("the token reports an error (%w)", err)
+}
+
+// codeOf returns the PKCS #11 return value in err, or CKR_OK if there is none.
+func codeOf(err error) pkcs11.Error {
+	code, _ := errors.AsType[pkcs11.Error](err)
+	return code
+}
