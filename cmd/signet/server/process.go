@@ -60,8 +60,8 @@ func (p *process) finishRestart() {
 	p.inherited = nil
 }
 
-// reloadOnHangup rotates the audit log at each SIGHUP, and then reloads the configuration
-// file if there is one.
+// reloadOnHangup retries unavailable devices and rotates the audit log at each SIGHUP, and then reloads the
+// configuration file if there is one.
 func reloadOnHangup(hangups <-chan os.Signal, cfg *config.Config, logger hclog.Logger, service *kms.Service) (stop func()) {
 	done := make(chan struct{})
 	go func() {
@@ -71,6 +71,7 @@ func reloadOnHangup(hangups <-chan os.Signal, cfg *config.Config, logger hclog.L
 			case <-done:
 				return
 			}
+			service.Core.Devices.Retry()
 			service.Sys.RotateAuditLogOnSignal()
 			if !cfg.Dev {
 				cfg.Reload(logger)

@@ -20,7 +20,7 @@ import (
 )
 
 // Check returns all errors that would end a start, or leave the node without a valid certificate, its seal,
-// a sink, or its cluster. It changes nothing, and a node may be running.
+// a device, a sink, or its cluster. It changes nothing, and a node may be running.
 func Check(file string) (warnings []error, err error) {
 	c := &Config{file: savedtext.ExpandHome(file)}
 	err = c.read()
@@ -98,7 +98,7 @@ func (c *Config) checkDirectories() error {
 // checkLaterFiles validates the files that a node reads only when it runs. It would start without
 // them, and then not do its job. Only a join token is usually made after the node has started.
 func (c *Config) checkLaterFiles() error {
-	found := []error{c.checkSinkFiles(), c.Audit.checkWitnessFiles()}
+	found := []error{c.checkSinkFiles(), c.Audit.checkWitnessFiles(), c.checkDevicePrograms()}
 	// A node that has a member list has joined, and needs no retry_join any more.
 	if _, err := os.Stat(filepath.Join(c.storeDir(), "roster")); c.Raft != nil && errors.Is(err, os.ErrNotExist) {
 		for _, at := range c.Raft.RetryJoin {

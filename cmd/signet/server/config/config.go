@@ -44,6 +44,7 @@ type Config struct {
 	LocalCeremonies *bool            `hcl:"unauthenticated_local_ceremonies,optional"`
 	Listeners       []Listener       `hcl:"listener,block"`
 	Seals           []*sealConfig    `hcl:"seal,block"`
+	Devices         []*deviceConfig  `hcl:"device,block"`
 	Audit           *auditConfig     `hcl:"audit,block"`
 	Raft            *Raft            `hcl:"raft,block"`
 	Snapshots       *snapshotsConfig `hcl:"snapshots,block"`
@@ -63,6 +64,7 @@ type Config struct {
 	incomplete bool            // whether some fields could not be decoded
 	warnings   []error         // settings without effect, or with another one than they seem to have
 	wrappers   []seal.Wrapper  // one wrapper per auto-unseal block, in file order
+	devices    []kms.Device    // the device blocks, with defaults applied
 
 	inheritsPort bool // whether the previous process has left the API port open
 }
@@ -106,6 +108,7 @@ func (c *Config) Service(logger hclog.Logger, version string) kms.Config {
 		Loopback:    c.Outbound != nil && c.Outbound.AllowLoopback,
 		Dev:         c.Dev,
 		Seals:       c.wrappers,
+		Devices:     c.devices,
 	}
 }
 
@@ -205,7 +208,11 @@ func (c *Config) complete() error {
 		l.TLSDisable = true
 	}
 	c.warn(c.Listener.limitConnections(maxOpenFiles()))
-	return errors.Join(c.checkLogging(), c.checkOpenCeremonies(), c.completeAudit(), checkURL("api_addr", c.APIAddr), checkURL("cluster_addr", c.ClusterAddr), c.checkCluster(), c.checkListener(), c.checkSnapshots(), c.checkAlarms(), c.completeSeals())
+	return errors.Join(
+		c.checkLogging(), c.checkOpenCeremonies(), c.completeAudit(),
+		checkURL("api_addr", c.APIAddr), checkURL("cluster_addr", c.ClusterAddr), c.checkCluster(),
+		c.checkListener(), c.checkSnapshots(), c.checkAlarms(), c.completeSeals(), c.completeDevices(),
+	)
 }
 
 func (c *Config) checkOpenCeremonies() error {
@@ -252,6 +259,11 @@ func (c *Config) expandHome() {
 			if len(command) > 0 {
 				paths = append(paths, &command[0])
 			}
+		}
+	}
+	for _, d := range c.Devices {
+		if len(d.Command) > 0 {
+			paths = append(paths, &d.Command[0])
 		}
 	}
 	for _, path := range paths {

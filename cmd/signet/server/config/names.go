@@ -121,10 +121,12 @@ func insteadOf(block, name string) string {
 		{".log_file .log_rotate_* .log_requests_level", "the server logs to stderr; use your service manager to write log files"},
 		{".pid_file", "the server runs in the foreground and doesn't write a PID file" + remove},
 		{".service_registration", "Signet doesn't support service registration; point your load balancer's health check at /v1/sys/health"},
-		{".plugin* .license_path .entropy .kms_library .replication .reporting .sentinel .user_lockout .experiments .administrative_namespace_path " +
+		{".plugin* .license_path .entropy .replication .reporting .sentinel .user_lockout .experiments .administrative_namespace_path " +
 			".raw_storage_endpoint .introspection_endpoint .disable_sealwrap .disable_performance_standby listener.profiling listener.chroot_namespace",
 			"Signet does not have this feature of Vault" + remove},
 		{".enable_multiseal seal.priority", "you can use up to three seal blocks without this setting" + remove},
+		{".kms_library", "to sign with keys in an HSM, add a device block; see docs/configuration.md#devices"},
+		{"device.lib* device.module device.slot device.token* device.pin*", "pass --module, --token, and --pin-file in command instead"},
 		{"seal.disabled", "to stop using a seal, see docs/auto-unseal.md"},
 		{"*.tls_skip_verify", "certificates are always verified; configure the CA's certificate file instead"},
 		{"listener.tls_m??_version listener.tls_cipher_suites listener.tls_prefer_*", "the listener offers TLS 1.2 and 1.3 with Go's cipher suites" + remove},

@@ -62,6 +62,9 @@ func (c *Config) needsRestart(fresh *Config) (names []string) {
 		for _, w := range c.Audit.Witnesses {
 			all["audit.witness"] += w.Name + " "
 		}
+		for _, d := range c.Devices {
+			all["device"] += d.Name + " "
+		}
 		return all
 	}
 	running, wanted := settings(c), settings(fresh)

@@ -77,6 +77,7 @@ func (c *Config) syntaxErrors(text []byte, all hcl.Diagnostics) (out []error) {
 				"Missing kind for seal":          `write its type, as in seal "transit" {`,
 				"Missing kind for sink":          `write its type, as in sink "syslog" {`,
 				"Missing name for witness":       `give it a name, as in witness "example" {`,
+				"Missing name for device":        `give it a name, as in device "hsm" {`,
 				"Extraneous label for audit":     `write audit { … }: the log is always on, and sink blocks in it send copies elsewhere`,
 			}[d.Summary], detail)
 		}
