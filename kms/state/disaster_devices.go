@@ -20,9 +20,7 @@ func (b *restorer) applyDeviceHistory(t *tombstone.Set) {
 
 	claims := b.tx.keys.Claims()
 	for _, v := range s.VersionTree.Values(nil) {
-		identity := t.IdentityOf(v.Mount, v.Name, v.Number)
-		knownToTombstones := identity != nil && identity.KID == v.KID
-		secondOwner := !knownToTombstones && claims.CheckOwner(v) != nil
+		secondOwner := claims.CheckOwner(v) != nil
 		displacesDevice := v.State != keystate.Destroyed && s.Key(v.Mount, v.Name).DisplacesDevice(v)
 
 		if secondOwner || displacesDevice {

@@ -206,6 +206,12 @@ func goldenCommands() map[string]Command {
 			}},
 		}},
 
+		"create-key-device":        keyFrom(inDevice("k", 1, "a")),
+		"create-issuer-device":     issuerFrom(inDevice("acme", 1, "a")),
+		"rotate-key-device":        &keystate.RotateKey{Version: inDevice("k", 2, "b"), Approval: "id"},
+		"rotate-issuer-device":     rotateIssuerTo(inDevice("acme", 2, "b")),
+		"create-approval-next-kid": askToAdopt("id", "b"),
+
 		"put-external-config":    externalConfig("https://ci.example"),
 		"put-external-role":      externalRole("main", 60),
 		"narrow-external-config": &authstate.PutExternalConfig{Config: externalConfig("b").Config, EndUnproven: true},

@@ -46,12 +46,19 @@ func mergeRevocations(tx *txn, b *State, report *clusterstate.Report) {
 	if b.Membership.Level < stored.VaultLevel {
 		tx.keys.BanCompromisedKeys(b.VersionTree.Root())
 	}
+
+	// A key keeps the owner that it has in the cluster, so the backup's claim on it is left out.
+	inSoftware := tx.keys.Claims().InSoftware()
+	isContested := func(claim revocation.ID) bool {
+		_, adoptedByAnother := tx.revocations.Table().Claimants(claim)
+		importedInItsPlace, importedByAnother := inSoftware.Claimants(claim)
+		return adoptedByAnother || importedInItsPlace || importedByAnother
+	}
+
 	now := revocation.FloorMinutes(tx.Time)
 	b.revocations.Each(func(e []byte) {
-		if revocation.UntilOf(e) == revocation.Forever {
-			if _, contested := tx.revocations.Table().Claimants(revocation.ID(e)); contested {
-				return // the device key keeps the owner that it has in the cluster
-			}
+		if revocation.UntilOf(e) == revocation.Forever && isContested(revocation.ID(e)) {
+			return
 		}
 		if revocation.UntilOf(e) > now && tx.revocations.PutEntry(e) {
 			report.Revocations.Restored.Count++ // revoked token IDs are stored as hashes, so they can be counted but not named

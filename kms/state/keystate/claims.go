@@ -32,8 +32,7 @@ func (c *Claims) id(public []byte, owner *KeyVersion) revocation.ID {
 // without the first one's profiles or approval rule (invariant 13). Versions without a private key neither need a claim
 // nor block one, since anyone can import a public key. Errors: ErrKeyClaimed, ErrKeyInSoftware.
 func (c *Claims) CheckOwner(v *KeyVersion) error {
-	hasForeignPrivateKey := v.Imported && len(v.Sealed) != 0 && len(v.Public) != 0
-	if !hasForeignPrivateKey {
+	if !v.hasImportedKeyPair() {
 		return nil
 	}
 
@@ -55,6 +54,22 @@ func (c *Claims) hasSoftwareCopy(v *KeyVersion) (found bool) {
 		return found
 	})
 	return found
+}
+
+// InSoftware returns the claims that the imported software keys would have if they were device keys.
+func (c *Claims) InSoftware() *revocation.Table {
+	claims := revocation.NewTxn(revocation.NewTable())
+	for _, v := range c.Keys.VersionTree.Values(nil) {
+		if v.Device == nil && v.hasImportedKeyPair() {
+			id := c.id(v.Public, v)
+			claims.Put(&id, revocation.Forever, revocation.MarkRevoked)
+		}
+	}
+	return claims.Commit()
+}
+
+func (v *KeyVersion) hasImportedKeyPair() bool {
+	return v.Imported && len(v.Sealed) != 0 && len(v.Public) != 0
 }
 
 // LostAdoption returns the placeholder of the named key's lost version that owns the given public key, or nil.
