@@ -10,11 +10,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
-type requestOfJob struct{ *fairshare.Job }
-
-func (r requestOfJob) CPU() *fairshare.Job { return r.Job }
-func (r requestOfJob) HoldsCPU() bool      { return r.Running() }
-
 func TestOnlyP256BatchesUseLibcrypto(t *testing.T) {
 	expect := liveKeys(t)
 	k := New()
