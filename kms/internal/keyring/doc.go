@@ -1,5 +1,5 @@
 // Package keyring generates, decrypts and uses transit and issuer keys. It is the only package that
-// holds them in plaintext.
+// holds them in plaintext, and the only one that asks a device, such as an HSM, to sign.
 //
 // It never returns, prints, compares or marshals a private key. It does not authorize requests:
 // every operation requires a pass (see package pass) as proof that the request was already
@@ -9,5 +9,6 @@
 // to its mount, name and version number, and is used only if it matches the type and public key in
 // the version's record. No operation starts after Keyring.Seal.
 //
-// Start reading at Keyring.Open, then Use.Sign, then openSecret.
+// Start reading at Keyring.Open, then Use.Sign, then openSecret. For keys in a device, read
+// Keyring.Adopt and Use.signInDevice.
 package keyring
