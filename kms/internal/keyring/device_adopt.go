@@ -25,8 +25,8 @@ type Adoption struct {
 	PSS    bool             // an RSA key must be able to sign with PSS, rather than with PKCS #1 v1.5
 
 	// Check rejects a key that already has an owner. It runs before the test signature, because a key with an approval
-	// rule would otherwise sign without an approval (invariant 13). It may change Number and KID, to bring back a version
-	// that was lost in disaster recovery.
+	// rule would otherwise sign without an approval (invariant 13). It may change Number and KID, to bring back
+	// a version that was lost in disaster recovery.
 	Check func(*Adopted) error
 }
 

@@ -202,12 +202,13 @@ func TestDeviceKeysOnlySign(t *testing.T) {
 func TestDeviceReferenceBelongsToItsVersion(t *testing.T) {
 	t.Parallel()
 	k, _, original := withDeviceKey(t, keystate.ECDSAP256)
+	otherLabel := &keystate.Device{Name: "hsm", Key: "signet-2"}
 	other := generated(t, k.Keyring, "other", 1, keystate.ECDSAP256)
 
 	for name, change := range map[string]func(*keystate.KeyVersion){
 		"another name":       func(v *keystate.KeyVersion) { v.Name = "copy" },
 		"another number":     func(v *keystate.KeyVersion) { v.Number++ },
-		"another label":      func(v *keystate.KeyVersion) { v.Device = &keystate.Device{Name: "hsm", Key: "signet-2"} },
+		"another label":      func(v *keystate.KeyVersion) { v.Device = otherLabel },
 		"another public key": func(v *keystate.KeyVersion) { v.Public = other.Public },
 		"no device":          func(v *keystate.KeyVersion) { v.Device = nil },
 		"destroyed":          func(v *keystate.KeyVersion) { v.Sealed = nil },
