@@ -53,7 +53,7 @@ func (s *Service) newIssuer(config *authstate.JWTConfig) *issuer {
 
 func serversOf(config *authstate.JWTConfig) (servers []keysource.Server) {
 	for _, set := range config.JWKS {
-		servers = append(servers, keysource.Server(set))
+		servers = append(servers, keysource.Server{URL: set.URL, CA: set.CA, Issuer: set.Issuer})
 	}
 	return servers
 }
