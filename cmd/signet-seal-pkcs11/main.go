@@ -134,7 +134,7 @@ func wrapOrUnwrap(o options, stdin io.Reader, stdout io.Writer) error {
 	case err != nil:
 		return err
 	case len(in) == 0:
-		return fail(exitRejected, "there is nothing to %s, because stdin is empty; pipe the data into this command", o.verb)
+		return fail(exitRejected, "there is nothing to %s, because stdin is empty; pipe in the data", o.verb)
 	case len(in) > maxInput:
 		return fail(exitRejected, "can't %s the data on stdin, because it is larger than %d KiB", o.verb, maxInput>>10)
 	}

@@ -47,7 +47,8 @@ func loadModule(library string) (*pkcs11.Ctx, error) {
 		if _, err := os.Stat(library); err != nil {
 			return nil, fail(exitUsage, "cannot load the library: %w", errors.Unwrap(err))
 		}
-		return nil, fail(exitUsage, "cannot load the library: check that it is a Cryptoki module for this machine, and run ldd on it to find missing dependencies")
+		return nil, fail(exitUsage, "cannot load the library: check that it is a Cryptoki module for this "+
+			"machine, and run ldd on it to find missing dependencies")
 	}
 	if err := module.Initialize(); err != nil {
 		module.Destroy()
