@@ -37,6 +37,9 @@ func noteNewRequest(a *gate.Admission, st *state.State, rule *approval.KeyRule, 
 		a.Note("approval.changes_requester", strconv.FormatBool(ask.NewRule.ChangesRequester(&rule.Rule)))
 	case ask.ChangesRule:
 		a.Note("approval.change", "remove")
+	case ask.NextKID != "":
+		a.Note("approval.change", "adopt")
+		a.Note("approval.next_kid", ask.NextKID)
 	case ask.Signatures != 0:
 		a.Note(wire.AuditApprovalSignatures, strconv.Itoa(ask.Signatures))
 	default:
@@ -57,7 +60,7 @@ func noteApproved(a *gate.Admission, st *state.State, r *approval.Request) {
 	a.Note(wire.AuditApprovalApproverAuth, authPath(st, rule.AuthMount))
 	a.Note(wire.AuditApprovalLogin, rule.Trust)
 	a.Note(wire.AuditApprovalRequesterPinned, strconv.FormatBool(isPinned(st, &r.Ask)))
-	if rule.SameToken && !r.ChangesRule {
+	if rule.SameToken && asksToSign(&r.Ask) {
 		a.Note("approval.same_token", "true")
 	}
 

@@ -3,6 +3,8 @@ package transit
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"regexp"
 	"slices"
@@ -29,7 +31,7 @@ const (
 	maxClaimsBytes = 4 << 10
 )
 
-// RequestApproval asks a key's approvers to allow signatures, or a change to its rule. It requires the update
+// RequestApproval asks a key's approvers to allow signatures, an adoption, or a weaker rule. It requires the update
 // capability, and a token from a login. Errors: errs.ApprovalNotAllowed, errs.BadRequest, and those of
 // ProducingVersion.
 func (s *Service) RequestApproval(
@@ -84,6 +86,8 @@ func requestCommand(
 	case req.Rule != nil:
 		ask.ChangesRule = true
 		ask.NewRule, err = parseRule(c, a, k, req.Rule)
+	case req.NextKID.Value != "":
+		ask.NextKID, err = parseNextKID(c, k, req.NextKID.Value)
 	default:
 		err = askToSign(c, k, rule, req, &ask)
 	}
@@ -128,7 +132,8 @@ func requesterUnder(c *node.Call, rule *approval.KeyRule) (approval.Identity, er
 	case size > maxClaimsBytes || len(id.Claims) > maxClaims:
 		err = errs.Errorf(errs.ApprovalNotAllowed,
 			"your login's metadata exceeds %d entries or %d bytes, where an entry "+
-				"with control characters counts six times; use a role that maps fewer claims", maxClaims, maxClaimsBytes)
+				"with control characters counts six times; use a role that maps fewer "+
+				"claims", maxClaims, maxClaimsBytes)
 	case rule.Required == len(rule.Approvers) && slices.ContainsFunc(rule.Approvers, isRequester):
 		err = errs.Errorf(errs.ApprovalNotAllowed,
 			"the rule needs your own approval, and nobody can approve their own request; have someone else ask")
@@ -137,13 +142,20 @@ func requesterUnder(c *node.Call, rule *approval.KeyRule) (approval.Identity, er
 }
 
 func checkRequestFields(req *wire.ApprovalRequest) error {
-	kinds := []bool{len(req.Digests) != 0, req.Signatures.Value != 0, req.Rule != nil, req.RemoveRule.Value}
-	changesRule := req.Rule != nil || req.RemoveRule.Value
+	kinds := []bool{
+		len(req.Digests) != 0,
+		req.Signatures.Value != 0,
+		req.Rule != nil,
+		req.RemoveRule.Value,
+		req.NextKID.Value != "",
+	}
+	forSignatures := len(req.Digests) != 0 || req.Signatures.Value != 0
 
 	switch {
 	case len(slices.DeleteFunc(kinds, func(given bool) bool { return !given })) != 1:
-		return errs.Errorf(errs.BadRequest, "give exactly one of 'digests', 'signatures', 'rule', and 'remove_rule'")
-	case req.KeyVersion.Value != 0 && changesRule:
+		return errs.Errorf(errs.BadRequest,
+			"give exactly one of 'digests', 'signatures', 'rule', 'remove_rule', and 'next_kid'")
+	case req.KeyVersion.Value != 0 && !forSignatures:
 		return errs.Invalid("key_version", "applies only to signatures; leave it out")
 	case req.Reason.Value == "":
 		return errs.Invalid("reason", "is missing; tell the approvers why you are asking")
@@ -212,3 +224,29 @@ func askToSign(
 	}
 	return checkPrivate(v, "signing")
 }
+
+// parseNextKID validates the kid of the device key that k is to adopt. A transit key's kid is its SHA-256 thumbprint,
+// so it identifies the key itself, whatever its label is.
+func parseNextKID(c *node.Call, k *keystate.Key, text string) (string, error) {
+	if !k.Type.ECDSA() && !k.Type.RSA() {
+		return "", errs.Invalid("next_kid", "is for a key in a device, which can't have the type %s", k.Type)
+	}
+
+	encoding := base64.RawURLEncoding.Strict()
+	thumbprint, err := encoding.DecodeString(strings.TrimSpace(text))
+	if err != nil || len(thumbprint) != sha256.Size {
+		return "", errs.Invalid("next_kid", "must be the kid that 'signet key import-version --dry-run' shows "+
+			"for the device key, which has 43 characters")
+	}
+
+	kid := encoding.EncodeToString(thumbprint)
+	for _, v := range c.View.VersionsOf(k.Mount, k.Name) {
+		if v.KID == kid {
+			return "", errs.Invalid("next_kid", "already belongs to version %d; use the new device key's kid", v.Number)
+		}
+	}
+	return kid, nil
+}
+
+// asksToSign reports whether a request is for signatures. A rule's settings for the requester apply only to those.
+func asksToSign(ask *approval.Ask) bool { return !ask.ChangesRule && ask.NextKID == "" }

@@ -70,7 +70,7 @@ func isVerifiedClaim(authType, name string) bool {
 
 // isPinned reports whether the rule required the login settings of an open request.
 func isPinned(st *state.State, ask *approval.Ask) bool {
-	return !ask.ChangesRule && st.Approvals.Rule(ask.Mount, ask.Key).Requester != nil
+	return asksToSign(ask) && st.Approvals.Rule(ask.Mount, ask.Key).Requester != nil
 }
 
 // loginStatus returns the wire.ApprovalRequester.LoginStatus of an open request. Without a pin, the baseline is the

@@ -186,9 +186,12 @@ func provesShares(t *authstate.Token, rule *approval.KeyRule, now int64) bool {
 }
 
 func warnOfNewRule(c *node.Call, k *keystate.Key) {
-	isImported := func(v *keystate.KeyVersion) bool { return v.Imported }
+	isImported := func(v *keystate.KeyVersion) bool { return v.Imported && v.Device == nil }
 	if slices.ContainsFunc(c.View.VersionsOf(k.Mount, k.Name), isImported) {
 		c.Warn("this key was imported, and anyone who has a copy outside Signet can sign without approval")
+	}
+	if c.View.UsesDevice(k) {
+		c.Warn("this key is in a device, and anyone who has the device's PIN can sign outside Signet without approval")
 	}
 	if k.Type.RSA() {
 		c.Warn("an RSA key can't encrypt or decrypt while it has an approval rule")

@@ -18,10 +18,17 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// NeedsApproval reports whether the key has an approval rule. It doesn't check the caller's policies.
-func NeedsApproval(c *node.Call, ref KeyRef) bool {
+// SignsSingly reports whether the SDK must not combine calls to sign with the key. A key with an approval rule rejects
+// batches, and a device would sign a batch's items one after another. It doesn't check the caller's policies.
+func SignsSingly(c *node.Call, ref KeyRef) bool {
 	m := c.View.Mount(ref.Mount + "/")
-	return m != nil && c.View.Approvals.Rule(m.UUID, ref.Name) != nil
+	if m == nil {
+		return false
+	}
+
+	k := c.View.Key(m.UUID, ref.Name)
+	inDevice := k != nil && k.OnDevice()
+	return inDevice || c.View.Approvals.Rule(m.UUID, ref.Name) != nil
 }
 
 // checkRuleAllows rejects the operations that a key with an approval rule never performs, because they would use its
@@ -45,32 +52,67 @@ func checkRuleAllows(st *state.State, k *keystate.Key, action pass.Action, batch
 	return errs.Errorf(errs.BadRequest, "the key %s has an approval rule, so it can't %s", k.Name, what)
 }
 
-// checkApproval must precede every signature with a transit key. It ensures that a key with an approval rule signs
-// only what was approved (invariant 13), whoever the caller is. Errors: errs.ApprovalRequired, and those of a write.
-func (s *Service) checkApproval(
-	c *node.Call, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, input []byte,
-) error {
+// signIfApproved signs input with v, unless k has an approval rule and the input wasn't approved. Every signature with
+// a key that can have a rule must be made here. Errors: errs.ApprovalRequired, and those of signing and of a write.
+func (s *Service) signIfApproved(
+	c *node.Call, a *gate.Admission, use *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options,
+	input []byte,
+) ([]byte, error) {
+	NoteDevice(a, v)
 	if c.View.Approvals.Rule(k.Mount, k.Name) == nil {
 		c.SignsUnder(k, nil) // Confirm withholds the signature if the key gets a rule meanwhile
-		return nil
-	}
-	if len(a.Record.Claims) != 0 || a.Record.JTI != "" { // long claims could push the approvers out of the record
-		return errs.Invalid("audit_claims", "can't be used with a key that has an approval rule; leave it out")
+		return use.Sign(v, o, input)
 	}
 
+	approved, err := checkApproval(c, a, v, o, input)
+	if err != nil {
+		return nil, err
+	}
+
+	if v.Device == nil {
+		if err := s.useApproval(c, a, k, approved); err != nil {
+			return nil, err
+		}
+		return use.Sign(v, o, input)
+	}
+
+	// A device signs first, so that its failure doesn't use up the approval. The signature is discarded unless it can
+	// then be counted.
+	a.Note(wire.AuditApprovalDigest, approved.wanted.Digest)
+	signature, err := use.Sign(v, o, input)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.useApproval(c, a, k, approved); err != nil {
+		return nil, err
+	}
+	return signature, nil
+}
+
+// approvedSignature is a signature that an approved request allows, but may not have counted yet.
+type approvedSignature struct {
+	wanted  *approval.Use
+	request *approval.Request
+}
+
+// checkApproval finds the caller's approved request for the input, or returns errs.ApprovalRequired. It ensures that a
+// key with an approval rule signs only what was approved (invariant 13), whoever the caller is.
+func checkApproval(
+	c *node.Call, a *gate.Admission, v *keystate.KeyVersion, o keyring.Options, input []byte,
+) (*approvedSignature, error) {
+	if len(a.Record.Claims) != 0 || a.Record.JTI != "" { // long claims could push the approvers out of the record
+		return nil, errs.Invalid("audit_claims", "can't be used with a key that has an approval rule; leave it out")
+	}
 	wanted, err := wantedSignature(c, v, o, input)
 	if err != nil {
-		return err
-	}
-	request, st, err := s.useApproval(c, wanted)
-	if err != nil {
-		return err
+		return nil, err
 	}
 
-	c.SignsUnder(k, request) // Confirm withholds the signature if the approval expires or is withdrawn meanwhile
-	noteApproved(a, st, request)
-	a.Note(wire.AuditApprovalDigest, wanted.Digest)
-	return nil
+	request := c.View.Approvals.ForSignature(wanted, c.Now())
+	if request == nil {
+		return nil, errNotApproved(c.View.State, wanted)
+	}
+	return &approvedSignature{wanted: wanted, request: request}, nil
 }
 
 // wantedSignature says who wants to sign which digest. The digest is computed from the input that will be signed, and
@@ -95,29 +137,29 @@ func wantedSignature(c *node.Call, v *keystate.KeyVersion, o keyring.Options, in
 	}, nil
 }
 
-// useApproval returns the approved request that covers the wanted signature, and the state in which it does.
-func (s *Service) useApproval(c *node.Call, wanted *approval.Use) (*approval.Request, *state.State, error) {
+// useApproval counts the signature toward its request, and puts the approvers into the audit record.
+func (s *Service) useApproval(c *node.Call, a *gate.Admission, k *keystate.Key, approved *approvedSignature) error {
 	st := c.View.State
-	request := st.Approvals.ForSignature(wanted, c.Now())
-	if request == nil {
-		return nil, nil, errNotApproved(st, wanted)
-	}
-	if !wanted.Counts(request) {
-		return request, st, nil // the request covers the digest, and there is nothing new to count
-	}
+	wanted := approved.wanted
+	request := approved.request
 
-	// The count goes through Raft, so that two nodes can't both use a request's last signature.
-	st, err := s.countSignature(*c, wanted)
-	if err != nil {
-		return nil, nil, err
+	// A new digest is counted through Raft, so that two nodes can't both use a request's last signature.
+	if wanted.Counts(request) {
+		var err error
+		st, err = s.countSignature(*c, wanted)
+		if err != nil {
+			return err
+		}
+		request = st.Approvals.ForSignature(wanted, c.Now()) // the state machine may have chosen another request
 	}
-
-	// The state machine may have chosen another request, and the approval may have been withdrawn since.
-	request = st.Approvals.ForSignature(wanted, c.Now())
 	if !request.Covers(wanted.Digest) {
-		return nil, nil, errNotApproved(st, wanted)
+		return errNotApproved(st, wanted)
 	}
-	return request, st, nil
+
+	c.SignsUnder(k, request) // Confirm withholds the signature if the approval expires or is withdrawn meanwhile
+	noteApproved(a, st, request)
+	a.Note(wire.AuditApprovalDigest, wanted.Digest)
+	return nil
 }
 
 func errNotApproved(st *state.State, use *approval.Use) error {

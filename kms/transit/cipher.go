@@ -85,10 +85,17 @@ func checkPadding(k *keystate.Key, scheme string) error {
 // Convergent keys are not counted; see DESIGN.md.
 func (s *Service) encryptingVersion(c *node.Call, k *keystate.Key, it *Item) (*keystate.KeyVersion, error) {
 	v, err := it.producingVersion(c, k, "encryption")
-	if err == nil && !k.Convergent {
-		err = s.ReserveEncryption(c, v)
+	if err != nil {
+		return nil, err
 	}
-	return v, err
+	if err := CheckInSoftware(v, "encryption"); err != nil {
+		return nil, err
+	}
+
+	if k.Convergent {
+		return v, nil
+	}
+	return v, s.ReserveEncryption(c, v)
 }
 
 // explainCiphertext lists the possible causes of a failed decryption with k. The text depends only

@@ -76,16 +76,12 @@ func (s *Service) signCSR(c *node.Call, a *gate.Admission, ref KeyRef, req *wire
 	}
 	a.Record.Input = s.node.Hash(hashCSR, k.ID(), info)
 
-	if err := s.checkApproval(c, a, k, v, options, info); err != nil {
-		return nil, err
-	}
-
 	use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
 	if err != nil {
 		return nil, err
 	}
 	defer use.Close()
-	signature, err := use.Sign(v, options, info)
+	signature, err := s.signIfApproved(c, a, use, k, v, options, info)
 	if err != nil {
 		return nil, err
 	}

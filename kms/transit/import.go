@@ -46,17 +46,27 @@ func checkWrappedKey(i *wire.IssuerImport) error {
 		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64; it is the wrapped key, not PEM: %s", wantBase64)
 	case keyring.CheckWrapHash(i.HashFunction.Value) != nil:
 		return errs.Errorf(errs.BadRequest, "'hash_function' is not known; %s", algname.Advice(i.HashFunction.Value, keyring.WrapHashes()))
-	case i.TokenTTL.Value < 0 || i.TokenTTL.Value%time.Second != 0 || i.TokenTTL.Value > profile.MaxTTL*time.Second:
+	}
+	return checkTokenTTL(i)
+}
+
+func checkTokenTTL(i *wire.IssuerImport) error {
+	if ttl := i.TokenTTL.Value; ttl < 0 || ttl%time.Second != 0 || ttl > profile.MaxTTL*time.Second {
 		return errs.Errorf(errs.BadRequest, "'token_ttl' must be in whole seconds, at most ten years, or 0 if unknown, not %s", i.TokenTTL.Value)
 	}
 	return nil
 }
 
 // ImportVersion unwraps an imported key and returns it as an uncommitted key version. For an HMAC
-// key, minSize is the minimum length in bytes (0 for none) and size is the actual length.
+// key, minSize is the minimum length in bytes (0 for none) and size is the actual length. If i names a device key, it calls
+// AdoptVersion instead.
 //
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, minSize int, i *wire.IssuerImport) (v *keystate.KeyVersion, size int, err error) {
+	if Adopts(i) {
+		v, err = s.AdoptVersion(ctx, c, a, at, typ, false, i)
+		return v, 0, err
+	}
 	return unwrapVersion(ctx, s, c, a, at, typ, minSize, i, nil)
 }
 
@@ -101,10 +111,7 @@ func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admiss
 func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, g *keyring.Generated) (*keystate.KeyVersion, error) {
 	a.Record.KeyVersion = at.Number
 	a.Record.KID = g.KID
-	if len(g.Public) != 0 {
-		sum := sha256.Sum256(g.Public)
-		a.Note("public_sha256", hex.EncodeToString(sum[:]))
-	}
+	notePublicKey(a, g.Public)
 	if c.View.Version(at.Mount, at.Name, at.Number) == nil { // a restored key may repeat the public key of a version that is being completed
 		if err := checkNotDuplicate(c, at, g.Public); err != nil {
 			return nil, err
@@ -118,6 +125,13 @@ func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ keystate
 		v.SecretSum = g.SecretSum
 	}
 	return v, nil
+}
+
+func notePublicKey(a *gate.Admission, public []byte) {
+	if len(public) != 0 {
+		sum := sha256.Sum256(public)
+		a.Note("public_sha256", hex.EncodeToString(sum[:]))
+	}
 }
 
 // storesSecretSums reports whether every node knows KeyVersion.SecretSum. Until then, imports succeed without it.
@@ -140,13 +154,18 @@ func checkNotDuplicate(c *node.Call, at VersionID, public []byte) (err error) {
 	return err
 }
 
-// ImportKey creates a key from a wrapped private key, or from a public key alone. It requires the
+// ImportKey creates a key from a wrapped private key, a public key alone, or a key in a device. It requires the
 // update capability.
 //
 // Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest (also if the
 // name is taken), errs.KeyBound, errs.KeyDeleted, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyImportRequest) (KeyInfo, error) {
 	const operation = "transit/keys/import"
+	if source := deviceSource(req.KeyImport, req.Device, req.DeviceKey, req.DryRun); Adopts(source) {
+		adopt := &adoption{service: s, call: c, ref: ref, source: source, first: &req}
+		return adopt.run(ctx, operation)
+	}
+
 	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
 	if err != nil {
 		return KeyInfo{}, err
@@ -205,7 +224,8 @@ func checkImport(c *node.Call, r *wire.KeyImportRequest, name string) (keystate.
 }
 
 // ImportKeyVersion adds a version to an imported key. The caller needs the update capability. The
-// new version becomes the default after the key's lead time, if any.
+// new version becomes the default after the key's lead time, if any. A key in a device can become the next version of
+// any key of the same type, even if that key wasn't imported.
 //
 // No version is added if the request brings the private key of a public-only version: of the one
 // that req.Version names or, as in Vault, of the latest. That version is completed instead.
@@ -214,6 +234,11 @@ func checkImport(c *node.Call, r *wire.KeyImportRequest, name string) (keystate.
 // not imported), errs.BadTransition, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyImportVersionRequest) (KeyInfo, error) {
 	const operation = "transit/keys/import-version"
+	if source := deviceSource(req.KeyImport, req.Device, req.DeviceKey, req.DryRun); Adopts(source) {
+		adopt := &adoption{service: s, call: c, ref: ref, source: source, next: &req}
+		return adopt.run(ctx, operation)
+	}
+
 	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
 	if err != nil {
 		return KeyInfo{}, err
@@ -223,7 +248,7 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 	op := node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}
 	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		k, err := findUsableKey(c, ref, errs.Errorf(errs.KeyNotFound, "no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name)))
+		k, err := findUsableKey(c, ref, errNoKeyForVersion(ref))
 		switch {
 		case err != nil:
 			return nil, err
@@ -267,4 +292,9 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 	}
 	WarnIfShared(c, mount, ref.Name)
 	return describeAfterWrite(c, ref, result)
+}
+
+func errNoKeyForVersion(ref KeyRef) error {
+	return errs.Errorf(errs.KeyNotFound,
+		"no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name))
 }

@@ -38,6 +38,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 		need |= policy.Sudo
 	}
 	var mount string
+	var versions []*keystate.KeyVersion
 
 	op := node.Operation{Name: "transit/keys/delete", Need: need}
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
@@ -54,6 +55,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 			return nil, err
 		}
 		mount = k.Mount
+		versions = c.View.VersionsOf(k.Mount, k.Name)
 		switch {
 		case k.Deleted != 0 && grace == nil:
 			return nil, nil
@@ -68,6 +70,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	})
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
+		WarnOfKeptDeviceKeys(c, versions...)
 	}
 	s.node.WakeScheduler() // the key may be due for destruction soon; the scheduler also evicts unusable keys from the cache when woken
 	return err
@@ -125,6 +128,7 @@ func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*keystate.Key, erro
 func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyTrimRequest) (KeyInfo, error) {
 	minAvailable := req.MinAvailableVersion.Value
 	var mount string
+	var versions []*keystate.KeyVersion
 
 	op := node.Operation{Name: "transit/keys/trim", Need: policy.Update}
 	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
@@ -138,6 +142,9 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 			return nil, err
 		}
 		mount = k.Mount
+		c.View.Versions(k.Mount, k.Name, k.MinAvailable, uint32(minAvailable)-1, func(v *keystate.KeyVersion) {
+			versions = append(versions, v)
+		})
 		return &keystate.TrimKey{Mount: k.Mount, Name: k.Name, MinAvailable: uint32(minAvailable)}, nil
 	})
 	if err != nil {
@@ -145,6 +152,7 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 	}
 	if mount != "" {
 		s.Evict(mount, ref.Name)
+		WarnOfKeptDeviceKeys(c, versions...)
 	}
 	return describeAfterWrite(c, ref, result)
 }

@@ -20,6 +20,7 @@ import (
 type KeyInfo struct {
 	*keystate.Key
 	Versions []*keystate.KeyVersion // the requested versions, in ascending order
+	Adoption *wire.DeviceAdoption   // set only in the response to an adoption
 
 	approvalRule *wire.ApprovalRule
 	issuerPeriod wire.Int // set only in the summary of an issuer's key

@@ -91,8 +91,12 @@ func checkNotPending(c *node.Call, k *keystate.Key) error {
 }
 
 // checkRotationAllowed returns errs.RotationNotAllowed for a transit key that was imported without
-// allow_rotation.
+// allow_rotation, or that is in a device.
 func checkRotationAllowed(k *keystate.Key) error {
+	if k.OnDevice() {
+		return errs.Errorf(errs.RotationNotAllowed,
+			"the key %s is in a device, where Signet doesn't create keys; %s", k.Name, adoptAdvice)
+	}
 	if !k.Imported || k.ImportRotation || k.Issuer != "" {
 		return nil
 	}

@@ -98,14 +98,30 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		return KeyInfo{}, err
 	}
 	s.EvictUnusable()
-	if k, ok := result.(*keystate.Key); ok && req.State.Value == string(keystate.Compromised) {
-		v := c.View.VersionOf(k, uint32(req.Version.Value))
-		WarnOfCopies(c, v)
-		if next := c.View.VersionOf(k, k.SignerNumber()); v != nil && next != nil && next.Number > v.Number && next.Activated == v.Compromised {
-			c.Warnf("version %d was pending and is now in use; if it has leaked too, mark it as compromised and add a new version", next.Number)
-		}
+	if k, ok := result.(*keystate.Key); ok {
+		warnOfNewState(c, k, c.View.VersionOf(k, uint32(req.Version.Value)), keystate.VersionState(req.State.Value))
 	}
 	return describeAfterWrite(c, ref, result)
+}
+
+// warnOfNewState says what remains to be done after v has changed to the given state. v is nil if it has been trimmed.
+func warnOfNewState(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, to keystate.VersionState) {
+	if to == keystate.Destroyed || to == keystate.Compromised {
+		WarnOfKeptDeviceKeys(c, v)
+	}
+	if to != keystate.Compromised || v == nil {
+		return
+	}
+
+	WarnOfCopies(c, v)
+	next := c.View.VersionOf(k, k.SignerNumber())
+	if next != nil && next.Number > v.Number && next.Activated == v.Compromised {
+		c.Warnf("version %d was pending and is now in use; if it has leaked too, mark it as compromised and add a "+
+			"new version", next.Number)
+	}
+	if k.OnDevice() && c.View.DefaultCompromised(k) {
+		c.Warn("the key has no default version to sign with now; " + adoptAdvice)
+	}
 }
 
 // NoteActivated adds activated_version to the outcome record of a compromise, if the compromise made another version
@@ -155,6 +171,7 @@ func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Ke
 	a.Record.KeyVersion = v.Number
 	a.Record.KID = v.TokenKID()
 	a.Note("from", string(v.State))
+	NoteDevice(a, v)
 	to := keystate.VersionState(r.State.Value)
 	if err := k.CheckMove(v, to); err != nil {
 		return nil, err

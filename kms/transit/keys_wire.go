@@ -40,9 +40,15 @@ func (k KeyInfo) data() *wire.KeyData {
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),
 		SupportsSigning: k.Type.Signs(), SupportsDerivation: k.Type.Derives(),
 		LatestIsSigning: k.LatestIsSigning,
+		Adoption:        k.Adoption,
 	}
 	if k.plain && k.LatestIsSigning {
 		d.LatestVersion = d.DefaultVersion
+	}
+	if k.OnDevice() {
+		hasSoftwareVersions := max(k.MinAvailable, k.MinDecryption) < k.DeviceSince
+		d.SupportsEncryption = false
+		d.SupportsDecryption = k.Type.Encrypts() && hasSoftwareVersions
 	}
 	if k.Derived {
 		d.KDF = "hkdf_sha256"
@@ -91,6 +97,10 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 	out.State = string(v.State)
 	out.PublicOnly = v.Imported && v.PublicOnly()
 	out.JWTKID = v.JWTKID
+	if v.Device != nil {
+		out.Device = v.Device.Name
+		out.DeviceKey = v.Device.Key
+	}
 
 	// Vault's clients ignore the state, and trust every key that they find. A destroyed version keeps its timestamp.
 	leaked := v.State == keystate.Compromised || v.Compromised != 0

@@ -124,8 +124,12 @@ func (r *keyRequest) perform() error {
 		err = r.runSingle()
 	}
 
-	if v := r.call.View.VersionOf(r.key, onlyVersion(r.results)); v != nil {
+	v := r.call.View.VersionOf(r.key, onlyVersion(r.results))
+	if v != nil {
 		r.admission.Record.KID = v.KID // unlike the key's name and path, it survives a move of the mount
+	}
+	if r.batch && err == nil {
+		noteBatchDevice(r.admission, v)
 	}
 	noteDecrypted(r.admission, r.results)
 	return err

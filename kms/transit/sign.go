@@ -135,7 +135,7 @@ func (s *signer) process(r *keyRequest, it *Item) (Result, auditedValues, error)
 		return Result{}, audited, err
 	}
 
-	signature, public, err := s.signIfApproved(r, v, it)
+	signature, public, err := s.sign(r, v, it)
 	err = explainDigest(r.call, s.options, input, err)
 	if err != nil {
 		return Result{}, audited, err
@@ -146,21 +146,19 @@ func (s *signer) process(r *keyRequest, it *Item) (Result, auditedValues, error)
 	return Result{Text: text, Public: public, Version: v.Number}, audited, nil
 }
 
-// signIfApproved signs the item's input, unless the key has an approval rule and the input wasn't approved. A derived
-// key signs with the key for the item's context, and also returns that key's public key.
-func (s *signer) signIfApproved(r *keyRequest, v *keystate.KeyVersion, it *Item) (signature, public []byte, err error) {
+// sign signs the item's input. A derived key signs with the key for the item's context, and also returns that key's
+// public key.
+func (s *signer) sign(r *keyRequest, v *keystate.KeyVersion, it *Item) (signature, public []byte, err error) {
 	input := it.Input.Bytes
-	if err := r.service.checkApproval(r.call, r.admission, r.key, v, s.options, input); err != nil {
+	if !r.key.Derived {
+		signature, err = r.service.signIfApproved(r.call, r.admission, r.use, r.key, v, s.options, input)
+		return signature, nil, err
+	}
+
+	// A derived key never has an approval rule; see approval.Fits. If it had one, Confirm would withhold the signature.
+	r.call.SignsUnder(r.key, nil)
+	if err := checkPrivate(v, "derivation"); err != nil {
 		return nil, nil, err
 	}
-
-	if r.key.Derived {
-		if err := checkPrivate(v, "derivation"); err != nil {
-			return nil, nil, err
-		}
-		return r.use.Derive(it.Context.Bytes, false).Sign(v, s.options, input)
-	}
-
-	signature, err = r.use.Sign(v, s.options, input)
-	return signature, nil, err
+	return r.use.Derive(it.Context.Bytes, false).Sign(v, s.options, input)
 }

@@ -46,6 +46,8 @@ func encryptionsSpentError(c *node.Call, v *keystate.KeyVersion) error {
 // acceptingAdvice says how v can verify and decrypt again. A rotation never helps with that.
 func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
 	switch {
+	case v.IsLost() && k.OnDevice() && v.Number >= k.DeviceSince:
+		return "adopt its device key again with 'signet key import-version', or restore a backup that contains it"
 	case v.IsLost():
 		return "restore a backup that contains it"
 	case v.State == keystate.Pending:
@@ -56,6 +58,8 @@ func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) stri
 		return "reactivate it with " + stateCommandLine(c, k, v, v.StateWhenEnabled())
 	case v.State == keystate.Compromised:
 		return "its signatures and ciphertexts are no longer accepted"
+	case v.Device != nil:
+		return "its reference to the device key has been erased"
 	}
 	return "its key material has been erased"
 }
@@ -81,11 +85,16 @@ func replacementAdvice(c *node.Call, k *keystate.Key) string {
 	return newVersionAdvice(c, k)
 }
 
+const adoptAdvice = "create the next key in the device, and adopt it with " +
+	"'signet key import-version NAME --device DEVICE --device-key LABEL'"
+
 // newVersionAdvice says how to replace the current version of k.
 func newVersionAdvice(c *node.Call, k *keystate.Key) string {
 	switch pending := pendingVersion(c, k); {
 	case pending != nil:
 		return pendingAdvice(c, k, pending)
+	case k.OnDevice():
+		return adoptAdvice
 	case checkRotationAllowed(k) != nil:
 		return "import a new version with 'signet key import-version'"
 	}

@@ -38,8 +38,8 @@ func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
 	} else {
 		warnOutsideBatch(rq, sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
-	if transit.NeedsApproval(rq.Call, rq.KeyRef()) {
-		rq.W.Header().Del(wire.HeaderCoalesce) // such a key signs no batches
+	if transit.SignsSingly(rq.Call, rq.KeyRef()) {
+		rq.W.Header().Del(wire.HeaderCoalesce)
 	}
 	options := signOptions(rq, &in.SignOptions)
 	options.AuditClaims = in.AuditClaims
