@@ -44,7 +44,9 @@ func (s *Service) disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 		}
 	}
 	defer s.node.WakeScheduler() // it evicts the deleted keys from memory, and destroys them when they are due
-	return s.write(ctx, c, "sys/mounts/delete", policy.Delete, r, func(a *gate.Admission) (state.Command, error) {
+
+	var versions []*keystate.KeyVersion
+	err := s.write(ctx, c, "sys/mounts/delete", policy.Delete, r, func(a *gate.Admission) (state.Command, error) {
 		m := find(c, r)
 		switch {
 		case r.Kind == Engines && r.isAuth():
@@ -72,6 +74,9 @@ func (s *Service) disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 			return cmd, checkApprovalRules(c, a, m, force)
 		}
 		keys := c.View.KeysOf(m.UUID)
+		for _, k := range keys {
+			versions = append(versions, c.View.VersionsOf(k.Mount, k.Name)...)
+		}
 		least := mounts.DefaultGrace
 		if cmd.IfUnprotected = grace == nil && m.GracePeriod() < least && !c.View.ProtectsKeys(m); cmd.IfUnprotected {
 			least = 0
@@ -82,6 +87,10 @@ func (s *Service) disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 		cmd.Grace = int64(wait)
 		return cmd, err
 	})
+	if err == nil {
+		transit.WarnOfKeptDeviceKeys(c, versions...)
+	}
+	return err
 }
 
 // checkDestroyed keeps a request to destroy a mount's keys at once from succeeding while an earlier
