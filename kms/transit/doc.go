@@ -10,5 +10,6 @@
 // performing them, so the cluster never exceeds that limit. Convergent keys are the exception.
 //
 // Start reading at [Service.Sign], then operation.go, which runs all cryptographic operations. Key
-// management is in the keys*.go files. DESIGN.md explains the trade-offs.
+// management is in the keys*.go files, and adopt.go brings in keys from a device.
+// DESIGN.md explains the trade-offs.
 package transit
