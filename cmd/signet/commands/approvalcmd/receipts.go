@@ -97,6 +97,8 @@ func (t target) noReceiptsHint(ctx context.Context) string {
 		return others
 	case request.Rule != nil || request.RemoveRule:
 		return "this request is for a change to the rule, and only signatures have receipts; " + others
+	case request.NextKID != "":
+		return "this request is for adopting a device key, and only signatures have receipts; " + others
 	case request.State == wire.ApprovalPending:
 		return "the request is still waiting for approval; check it with: signet approval read " + key.Args(t.id)
 	case request.State == wire.ApprovalApproved:

@@ -52,14 +52,18 @@ func onRequest(
 
 func newRequestCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "request KEY --reason TEXT {--file FILE | --digest DIGEST | --signatures N}", Short: "ask for approval to sign",
+		Use:   "request KEY --reason TEXT {--file FILE | --digest DIGEST | --signatures N | --next-kid KID}",
+		Short: "ask for approval to sign, or to adopt a device key",
 		Long: `Asks a key's approvers to let you sign certain files, or a number of inputs that
 you choose later. Once they have approved, any tool that logs in with the same
 name and claims can sign. If the key's rule sets --same-token, the tool needs
 the token that asked. Cancel the request when you are done.
 
 To ask, wait, sign, and cancel in one command, use "signet sign --ask" or
-"signet agent --ask" instead.`,
+"signet agent --ask" instead.
+
+With --next-kid, you instead ask to make a key in a device the next version.
+"signet key import-version --dry-run" shows that key's kid.`,
 		Example: `  signet approval request release --reason 'Release 1.2' --file app.tar --file app.zip
   signet approval request images --reason 'Release 1.2' --signatures 2 --wait --field id`,
 	}
@@ -68,8 +72,18 @@ To ask, wait, sign, and cancel in one command, use "signet sign --ask" or
 	digests := cmd.Flags().StringSlice("digest", nil, "ask for this `digest`: SHA-256 in hex, or ALGORITHM:HEX (repeatable)")
 	cmd.Flags().Var(cli.CountFlag{To: &req.Signatures}, "signatures", "ask for `N` signatures of any inputs")
 	cmd.Flags().Var(cli.CountFlag{To: &req.KeyVersion}, "key-version", "ask for version `N` instead of the current version")
+	nextKID := cli.AddNonEmptyFlag(cmd, "next-kid", "ask to adopt the device key with this `kid` as the next version")
 	return onRequest(c, cmd, &req, func(ctx context.Context, _ target) error {
-		if listed := len(*files)+len(*digests) > 0; listed == (req.Signatures.Value > 0) {
+		listed := len(*files)+len(*digests) > 0
+		if *nextKID != "" {
+			if listed || req.Signatures.Set || req.KeyVersion.Set {
+				return cli.Usage(cmd, "--next-kid can't be used with --file, --digest, --signatures, or --key-version")
+			}
+			req.NextKID = wire.StringOf(*nextKID)
+			return nil
+		}
+
+		if listed == (req.Signatures.Value > 0) {
 			return cli.Usage(cmd, "either list what to sign with --file and --digest, or set --signatures to at least 1")
 		}
 		hashed, err := digestsOf(ctx, c, *files, wire.HashSHA2_256)

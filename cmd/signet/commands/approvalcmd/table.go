@@ -45,6 +45,8 @@ func scope(r wire.Approval) string {
 		return "removing the rule"
 	case r.Rule != nil:
 		return "changing the rule"
+	case r.NextKID != "":
+		return "adopting a device key as the next version"
 	case r.Signatures > 0:
 		return fmt.Sprintf("any input (%d of %d signatures used), version %d", r.SignaturesUsed, r.Signatures, r.KeyVersion)
 	}
@@ -103,6 +105,11 @@ func requestRows(r wire.Approval, current *wire.ApprovalRule) (rows []cli.Row) {
 	rows = slices.Concat(rows, RuleRows("current ", current), requesterTrustRows(r), requesterChangeRows(r))
 	if r.Completed {
 		add("completed", "yes")
+	}
+	if r.NextKID != "" {
+		add("next kid", r.NextKID)
+		add("WARNING", "anyone with a copy of this key can sign without approval; "+
+			"confirm the kid with whoever generated it in the device")
 	}
 	return rows
 }

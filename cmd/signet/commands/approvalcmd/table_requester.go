@@ -65,7 +65,7 @@ func loginStatus(who wire.ApprovalRequester) string {
 
 func usableBy(r wire.Approval) string {
 	switch {
-	case !isOpen(r) || r.Rule != nil || r.RemoveRule:
+	case !isOpen(r) || r.Rule != nil || r.RemoveRule || r.NextKID != "":
 		return ""
 	case r.SameToken:
 		return "only the token that asked"
