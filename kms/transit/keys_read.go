@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -19,6 +20,7 @@ import (
 type KeyInfo struct {
 	*keystate.Key
 	Versions []*keystate.KeyVersion // the requested versions, in ascending order
+	Adoption *wire.DeviceAdoption   // set only in the response to an adoption
 
 	approvalRule *wire.ApprovalRule
 	issuerPeriod wire.Int // set only in the summary of an issuer's key
@@ -115,7 +117,8 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 	var out KeyInfo
 	op := node.Operation{Name: operation, Need: policy.Read}
 	if len(r.Context.Bytes) > 0 {
-		op.Action, op.FindKey = pass.Verify, func() string {
+		op.Action = pass.Verify
+		op.FindKey = func() string {
 			if k, _ := FindKey(c, ref, nil); k != nil && k.Derived {
 				return k.ID()
 			}
@@ -244,7 +247,8 @@ func asSigner(st *state.State, k *keystate.Key) *keystate.Key {
 		return k
 	}
 	shown := *k
-	if shown.Type = v.Type; v.Type != keystate.HMAC {
+	shown.Type = v.Type
+	if v.Type != keystate.HMAC {
 		shown.KeySize = 0
 	}
 	return &shown
@@ -272,4 +276,40 @@ func warnOmitted(c *node.Call, i KeyInfo, first uint32) {
 		c.Warn(fmt.Sprintf("only versions %d and later are shown; read the key with ?after=%d to start at version %d",
 			i.Versions[0].Number, first-1, first))
 	}
+}
+
+func listKeysOperation() node.Operation {
+	return node.Operation{Name: "transit/keys/list", Need: policy.List}
+}
+
+// KeyListing is ListKeys with a wire.KeySummary for each key.
+func KeyListing(mount string) node.Listing {
+	var m *mounts.Mount
+	return node.Listing{
+		List: listKeysOperation(),
+		Names: func(c *node.Call, after string, limit int) (_ []string, err error) {
+			if m, err = FindMount(c, KeyRef{Mount: mount}); err != nil {
+				return nil, err
+			}
+			return c.View.KeyNamesAfter(m.UUID, after, limit), nil
+		},
+		Describe: func(c *node.Call, name string) any {
+			return summarizeKey(c.View.State, c.View.Key(m.UUID, name))
+		},
+	}
+}
+
+// summarizeKey selects the default and the latest version. The latest alone would hide the version
+// that is in use while a newer one is pending.
+func summarizeKey(st *state.State, k *keystate.Key) KeyInfo {
+	out := describeKey(st, k, VersionRange{InUse: true, Only: k.SignerNumber()})
+	if k.SignerNumber() != k.Latest {
+		out.Versions = append(out.Versions, describeKey(st, k, VersionRange{InUse: true, Only: k.Latest}).Versions...)
+	}
+	out.withVersionInfo = true
+	out.summary = true
+	if issuer := st.Issuer(k.Issuer); issuer != nil {
+		out.issuerPeriod = wire.Int{Value: issuer.Period, Set: true}
+	}
+	return out
 }

@@ -40,12 +40,19 @@ func (k KeyInfo) data() *wire.KeyData {
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),
 		SupportsSigning: k.Type.Signs(), SupportsDerivation: k.Type.Derives(),
 		LatestIsSigning: k.LatestIsSigning,
+		Adoption:        k.Adoption,
 	}
 	if k.plain && k.LatestIsSigning {
 		d.LatestVersion = d.DefaultVersion
 	}
+	if k.OnDevice() {
+		hasSoftwareVersions := max(k.MinAvailable, k.MinDecryption) < k.DeviceSince
+		d.SupportsEncryption = false
+		d.SupportsDecryption = k.Type.Encrypts() && hasSoftwareVersions
+	}
 	if k.Derived {
-		d.KDF, d.ConvergentEncryption = "hkdf_sha256", wire.BoolOf(k.Convergent)
+		d.KDF = "hkdf_sha256"
+		d.ConvergentEncryption = wire.BoolOf(k.Convergent)
 	}
 	if k.Convergent {
 		d.ConvergentVersion = -1 // Vault's value for a key whose versions use its scheme 3
@@ -86,8 +93,14 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 		return out
 	}
 	out.Name = strings.Replace(string(v.Type), "ecdsa-p", "P-", 1) // Vault names the curve
-	out.KID, out.State, out.PublicOnly = v.TokenKID(), string(v.State), v.Imported && v.PublicOnly()
+	out.KID = v.TokenKID()
+	out.State = string(v.State)
+	out.PublicOnly = v.Imported && v.PublicOnly()
 	out.JWTKID = v.JWTKID
+	if v.Device != nil {
+		out.Device = v.Device.Name
+		out.DeviceKey = v.Device.Key
+	}
 
 	// Vault's clients ignore the state, and trust every key that they find. A destroyed version keeps its timestamp.
 	leaked := v.State == keystate.Compromised || v.Compromised != 0
