@@ -18,63 +18,147 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// NeedsApproval reports whether the key has an approval rule. It doesn't check the caller's policies.
-func NeedsApproval(c *node.Call, ref KeyRef) bool {
+// SignsSingly reports whether the SDK must not combine calls to sign with the key. A key with an approval rule rejects
+// batches, and a device would sign a batch's items one after another. It doesn't check the caller's policies.
+func SignsSingly(c *node.Call, ref KeyRef) bool {
 	m := c.View.Mount(ref.Mount + "/")
-	return m != nil && c.View.Approvals.Rule(m.UUID, ref.Name) != nil
+	if m == nil {
+		return false
+	}
+
+	k := c.View.Key(m.UUID, ref.Name)
+	inDevice := k != nil && k.OnDevice()
+	return inDevice || c.View.Approvals.Rule(m.UUID, ref.Name) != nil
 }
 
-// checkRuleAllows rejects the operations that a key with an approval rule never performs.
+// checkRuleAllows rejects the operations that a key with an approval rule never performs, because they would use its
+// private key without an approval and an audit record for each result (invariant 13).
 func checkRuleAllows(st *state.State, k *keystate.Key, action pass.Action, batch bool) error {
+	usesCipher := action == pass.Encrypt || action == pass.Decrypt || action == pass.Rewrap
+
 	var what string
 	switch {
 	case action == pass.Sign && batch:
 		what = "sign a batch; send each input in its own request"
-	case k.Type.RSA() && (action == pass.Encrypt || action == pass.Decrypt || action == pass.Rewrap):
+	case usesCipher && k.Type.RSA():
 		what = "encrypt or decrypt; use a separate key for that"
+	default:
+		return nil
 	}
-	if what == "" || st.Approvals.Rule(k.Mount, k.Name) == nil {
+
+	if st.Approvals.Rule(k.Mount, k.Name) == nil {
 		return nil
 	}
 	return errs.Errorf(errs.BadRequest, "the key %s has an approval rule, so it can't %s", k.Name, what)
 }
 
-// checkApproval must precede every signature with a transit key. If the key has a rule, it finds the caller's approval
-// for the input, and puts the proof into the audit record. Errors: errs.ApprovalRequired, and those of a write.
-func (s *Service) checkApproval(
-	c *node.Call, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, input []byte,
-) error {
+// signIfApproved signs input with v, unless k has an approval rule and the input wasn't approved. Every signature with
+// a key that can have a rule must be made here. Errors: errs.ApprovalRequired, and those of signing and of a write.
+func (s *Service) signIfApproved(
+	c *node.Call, a *gate.Admission, use *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options,
+	input []byte,
+) ([]byte, error) {
+	NoteDevice(a, v)
 	if c.View.Approvals.Rule(k.Mount, k.Name) == nil {
-		c.SignsUnder(k, nil)
-		return nil
+		c.SignsUnder(k, nil) // Confirm withholds the signature if the key gets a rule meanwhile
+		return use.Sign(v, o, input)
 	}
-	if len(a.Record.Claims) != 0 || a.Record.JTI != "" { // long claims could push the proof out of the record
-		return errs.Invalid("audit_claims", "can't be used with a key that has an approval rule; leave it out")
-	}
-	digest, err := o.NamedDigest(k.Type, input)
+
+	approved, err := checkApproval(c, a, v, o, input)
 	if err != nil {
-		return err
+		return nil, err
+	}
+
+	if v.Device == nil {
+		if err := s.useApproval(c, a, k, approved); err != nil {
+			return nil, err
+		}
+		return use.Sign(v, o, input)
+	}
+
+	// A device signs first, so that its failure doesn't use up the approval. The signature is discarded unless it can
+	// then be counted.
+	a.Note(wire.AuditApprovalDigest, approved.wanted.Digest)
+	signature, err := use.Sign(v, o, input)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.useApproval(c, a, k, approved); err != nil {
+		return nil, err
+	}
+	return signature, nil
+}
+
+// approvedSignature is a signature that an approved request allows, but may not have counted yet.
+type approvedSignature struct {
+	wanted  *approval.Use
+	request *approval.Request
+}
+
+// checkApproval finds the caller's approved request for the input, or returns errs.ApprovalRequired. It ensures that a
+// key with an approval rule signs only what was approved (invariant 13), whoever the caller is.
+func checkApproval(
+	c *node.Call, a *gate.Admission, v *keystate.KeyVersion, o keyring.Options, input []byte,
+) (*approvedSignature, error) {
+	if len(a.Record.Claims) != 0 || a.Record.JTI != "" { // long claims could push the approvers out of the record
+		return nil, errs.Invalid("audit_claims", "can't be used with a key that has an approval rule; leave it out")
+	}
+	wanted, err := wantedSignature(c, v, o, input)
+	if err != nil {
+		return nil, err
+	}
+
+	request := c.View.Approvals.ForSignature(wanted, c.Now())
+	if request == nil {
+		return nil, errNotApproved(c.View.State, wanted)
+	}
+	return &approvedSignature{wanted: wanted, request: request}, nil
+}
+
+// wantedSignature says who wants to sign which digest. The digest is computed from the input that will be signed, and
+// the identity comes from the caller's login, so the caller can't misstate either.
+func wantedSignature(c *node.Call, v *keystate.KeyVersion, o keyring.Options, input []byte) (*approval.Use, error) {
+	digest, err := o.NamedDigest(v.Type, input)
+	if err != nil {
+		return nil, err
 	}
 	requester, err := access.LoginIdentity(c.View, c.Token)
 	if err != nil {
-		return errs.Errorf(errs.ApprovalRequired, "the key %s signs only with approval, and %v", k.Name, err)
+		return nil, errs.Errorf(errs.ApprovalRequired, "the key %s signs only with approval, and %v", v.Name, err)
 	}
-	use := &approval.Use{Mount: k.Mount, Key: k.Name, Version: v.Number, Requester: requester, Digest: digest}
+
+	return &approval.Use{
+		Mount:       v.Mount,
+		Key:         v.Name,
+		Version:     v.Number,
+		Requester:   requester,
+		Digest:      digest,
+		CountListed: c.View.AtLevel(stored.Release07Level),
+	}, nil
+}
+
+// useApproval counts the signature toward its request, and puts the approvers into the audit record.
+func (s *Service) useApproval(c *node.Call, a *gate.Admission, k *keystate.Key, approved *approvedSignature) error {
 	st := c.View.State
-	use.CountListed = st.AtLevel(stored.Release07Level)
-	request := st.Approvals.ForSignature(use, c.Now())
-	if request != nil && use.Counts(request) {
-		if st, err = s.countSignature(*c, use); err != nil {
+	wanted := approved.wanted
+	request := approved.request
+
+	// A new digest is counted through Raft, so that two nodes can't both use a request's last signature.
+	if wanted.Counts(request) {
+		var err error
+		st, err = s.countSignature(*c, wanted)
+		if err != nil {
 			return err
 		}
-		request = st.Approvals.ForSignature(use, c.Now())
+		request = st.Approvals.ForSignature(wanted, c.Now()) // the state machine may have chosen another request
 	}
-	if !request.Covers(digest) {
-		return errNotApproved(st, use)
+	if !request.Covers(wanted.Digest) {
+		return errNotApproved(st, wanted)
 	}
-	c.SignsUnder(k, request)
+
+	c.SignsUnder(k, request) // Confirm withholds the signature if the approval expires or is withdrawn meanwhile
 	noteApproved(a, st, request)
-	a.Note(wire.AuditApprovalDigest, digest)
+	a.Note(wire.AuditApprovalDigest, wanted.Digest)
 	return nil
 }
 
@@ -96,7 +180,8 @@ func (s *Service) countSignature(c node.Call, use *approval.Use) (*state.State, 
 	c.Once = nil // signing ignores idempotency keys
 	op := node.Operation{Name: "transit/approvals/use", Need: policy.Update}
 	_, err := s.node.Write(ctx, &c, op, func(a *gate.Admission) (state.Command, error) {
-		a.Record.Key, a.Record.KeyVersion = use.Key, use.Version
+		a.Record.Key = use.Key
+		a.Record.KeyVersion = use.Version
 		return use, nil
 	})
 	if errs.IsStale(err) { // the transport may have dropped the body, so the client has to retry

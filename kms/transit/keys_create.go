@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -32,11 +33,14 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	need := policy.Update
 	// The create capability is enough for a new key, and for a retry of the request that created
 	// it.
-	if (!exists || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
+	creates := !exists || c.EarlierResult() != nil
+	if creates && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
 	typ, invalid := checkCreate(&req)
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		if err := cmp.Or(invalid, checkKeyName(ref.Name)); err != nil {
 			return nil, err
@@ -84,7 +88,7 @@ func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admis
 		a.Note("convergent_encryption", "true")
 	}
 	if owner := k.Labelled().Owner; owner != "" {
-		a.Note("owner", owner)
+		a.Note("owner", changes.HideSecrets(a, k.ID(), "owner", owner))
 	}
 	v, err := s.Generate(ctx, c, a, k.Mount, k.Name, c.View.FirstVersion(k.Mount, k.Name), k.Type, int(k.KeySize))
 	if err != nil {
@@ -126,7 +130,9 @@ func checkSettings(r *wire.KeyCreateRequest) error {
 }
 
 func checkAutoRotate(d time.Duration) error {
-	if d != 0 && d < time.Hour || d > 100*365*24*time.Hour {
+	tooShort := d != 0 && d < time.Hour
+	tooLong := d > 100*365*24*time.Hour
+	if tooShort || tooLong {
 		return errs.InField("auto_rotate_period",
 			errs.Errorf(errs.BadRequest, "auto rotate period must be 0 to disable or at least an hour, and at most 100 years, not %s", d))
 	}
@@ -149,7 +155,8 @@ func (s *Service) Generate(
 	if err != nil {
 		return nil, err
 	}
-	a.Record.KeyVersion, a.Record.KID = number, g.KID
+	a.Record.KeyVersion = number
+	a.Record.KID = g.KID
 	return &keystate.KeyVersion{
 		Mount: mount, Name: name, Number: number, Type: typ, State: keystate.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed,

@@ -74,10 +74,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		if err := CheckStateRequest(&req, a); err != nil {
 			return nil, err
 		}
-		k, err := FindKey(c, ref, errs.KeyNotFound)
-		if err == nil {
-			err = CheckUsable(k)
-		}
+		k, err := findUsableKey(c, ref, errs.KeyNotFound)
 		if err != nil {
 			return nil, err
 		}
@@ -101,14 +98,30 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		return KeyInfo{}, err
 	}
 	s.EvictUnusable()
-	if k, ok := result.(*keystate.Key); ok && req.State.Value == string(keystate.Compromised) {
-		v := c.View.VersionOf(k, uint32(req.Version.Value))
-		WarnOfCopies(c, v)
-		if next := c.View.VersionOf(k, k.SignerNumber()); v != nil && next != nil && next.Number > v.Number && next.Activated == v.Compromised {
-			c.Warnf("version %d was pending and is now in use; if it has leaked too, mark it as compromised and add a new version", next.Number)
-		}
+	if k, ok := result.(*keystate.Key); ok {
+		warnOfNewState(c, k, c.View.VersionOf(k, uint32(req.Version.Value)), keystate.VersionState(req.State.Value))
 	}
 	return describeAfterWrite(c, ref, result)
+}
+
+// warnOfNewState says what remains to be done after v has changed to the given state. v is nil if it has been trimmed.
+func warnOfNewState(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, to keystate.VersionState) {
+	if to == keystate.Destroyed || to == keystate.Compromised {
+		WarnOfKeptDeviceKeys(c, v)
+	}
+	if to != keystate.Compromised || v == nil {
+		return
+	}
+
+	WarnOfCopies(c, v)
+	next := c.View.VersionOf(k, k.SignerNumber())
+	if next != nil && next.Number > v.Number && next.Activated == v.Compromised {
+		c.Warnf("version %d was pending and is now in use; if it has leaked too, mark it as compromised and add a "+
+			"new version", next.Number)
+	}
+	if k.OnDevice() && c.View.DefaultCompromised(k) {
+		c.Warn("the key has no default version to sign with now; " + adoptAdvice)
+	}
 }
 
 // NoteActivated adds activated_version to the outcome record of a compromise, if the compromise made another version
@@ -132,7 +145,8 @@ func transitStateCommand(c *node.Call, r *wire.VersionStateRequest, a *gate.Admi
 	if v.State != keystate.Pending || r.State.Value != string(keystate.Active) {
 		return StateCommand(r, a, k, v)
 	}
-	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
+	a.Record.KeyVersion = v.Number
+	a.Record.KID = v.TokenKID()
 	a.Note("from", string(v.State))
 	if !activatesEarly(c) {
 		return nil, errs.Errorf(errs.BadTransition, "%s", pendingAdvice(c, k, v))
@@ -154,8 +168,10 @@ func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err er
 // StateCommand returns the command that moves v to the requested state, or errs.BadTransition if
 // the transition is not allowed.
 func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
-	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
+	a.Record.KeyVersion = v.Number
+	a.Record.KID = v.TokenKID()
 	a.Note("from", string(v.State))
+	NoteDevice(a, v)
 	to := keystate.VersionState(r.State.Value)
 	if err := k.CheckMove(v, to); err != nil {
 		return nil, err
