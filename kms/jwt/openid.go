@@ -167,21 +167,63 @@ func refuseIDToken(kind *errs.Error, claims *jose.Claims) error {
 	return errs.Errorf(kind, "this is an ID token, which gives no access and cannot be revoked: revoke the refresh token or the access token")
 }
 
-// MintIDToken issues the ID token that goes with the latest token of Mint. The audit record has it as an
-// item, so that searches and jwt/status find it like a token of a batch.
-func (w *Minter) MintIDToken(a *gate.Admission, nonce string) ([]byte, error) {
-	jti, v := newJTI(jose.IDToken), w.issuer.signer
-	claims, err := profile.IDToken(w.minted, nonce, jti)
+// LoginTokens are the signed tokens of an OAuth login or refresh. They can be obtained only through Release, so tokens
+// that are discarded never appear as issued in the audit log.
+type LoginTokens struct {
+	access signedToken
+	id     signedToken // zero if there is no ID token
+}
+
+// MintLogin signs an access token with the iat at, and an ID token if the scope and the profile call for one.
+// Errors: *RefusedClaim, and those of the key's device.
+func (w *Minter) MintLogin(a *gate.Admission, q *profile.Request, at int64, nonce string) (LoginTokens, error) {
+	claims, err := w.build(q, at)
 	if err != nil {
-		return nil, err
+		return LoginTokens{}, w.refuseClaim(a, err)
+	}
+	access, err := w.sign(claims)
+	if err != nil {
+		return LoginTokens{}, w.refuseClaim(a, err)
+	}
+
+	tokens := LoginTokens{access: access}
+	if jose.ScopeIn(q.Scope, profile.OpenID) && w.issuer.MakesIDTokens(w.profileName) {
+		tokens.id, err = w.signIDToken(claims, nonce)
+	}
+	return tokens, err
+}
+
+// signIDToken signs the ID token that goes with an access token's claims.
+func (w *Minter) signIDToken(access *profile.Issued, nonce string) (signedToken, error) {
+	jti := newJTI(jose.IDToken)
+	claims, err := profile.IDToken(access, nonce, jti)
+	if err != nil {
+		return signedToken{}, err
 	}
 	token, err := w.compact(w.idHeader(), claims)
 	if err != nil {
-		return nil, err
+		return signedToken{}, err
 	}
-	a.Note("id_token_jti", jti)
-	a.Record.Hashes = []audit.ItemHash{{JTI: jti, KeyVersion: v.Number, Output: w.s.hashOfToken(w.issuer, token)}}
-	return token, nil
+
+	return signedToken{
+		SignResult: SignResult{Token: token, JTI: jti},
+		audited: audit.ItemHash{
+			JTI:        jti,
+			KeyVersion: w.issuer.signer.Number,
+			Output:     w.s.hashOfToken(w.issuer, token),
+		},
+	}, nil
+}
+
+// Release describes the tokens in the audit record, and returns them. idToken is nil if there is none. The record has
+// it as an item, so that searches and jwt/status find it like a token of a batch.
+func (t *LoginTokens) Release(a *gate.Admission) (access SignResult, idToken []byte) {
+	t.access.record(a)
+	if t.id.Token != nil {
+		a.Note("id_token_jti", t.id.JTI)
+		a.Record.Hashes = []audit.ItemHash{t.id.audited}
+	}
+	return t.access.SignResult, t.id.Token
 }
 
 // offersOpenID reports whether one of the issuer's profiles makes ID tokens.

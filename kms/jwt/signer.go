@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // SignOperation returns an operation whose admission opens a [Signer]. The caller needs the update
@@ -82,14 +83,14 @@ func (k *Signer) ForApplication(a *gate.Admission, profileName, application stri
 // Minter issues the tokens of one request under one profile, until its [Signer] is closed.
 type Minter struct {
 	*compiledProfile
-	s         *Service
-	use       *keyring.Use
-	issuer    *IssuerView
-	facts     *profile.Facts
-	encrypter *encrypter      // nil if tokens are not encrypted
-	minted    *profile.Issued // claims of the latest token of Mint
-	call      *node.Call
-	now       int64 // time of issue, in Unix seconds
+	profileName string
+	s           *Service
+	use         *keyring.Use
+	issuer      *IssuerView
+	facts       *profile.Facts
+	encrypter   *encrypter // nil if tokens are not encrypted
+	call        *node.Call
+	now         int64 // time of issue, in Unix seconds
 }
 
 func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile.Facts) (*Minter, error) {
@@ -118,6 +119,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 	a.Record.KID = i.signer.TokenKID()
 	a.Record.KeyVersion = i.signer.Number
 	a.Record.Alg = i.AlgOf(i.signer)
+	transit.NoteDevice(a, i.signer)
 
 	now, err := k.s.dateNow(c)
 	if err != nil {
@@ -131,6 +133,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 
 	w := &Minter{
 		compiledProfile: compiled,
+		profileName:     profileName,
 		s:               k.s,
 		use:             k.use,
 		issuer:          i,
@@ -150,6 +153,9 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 
 // Rules returns the rules of the minter's profile.
 func (w *Minter) Rules() *profile.Rules { return w.rules }
+
+// OnDevice reports whether the signing key is in a device, where any signature can fail.
+func (w *Minter) OnDevice() bool { return w.issuer.signer.Device != nil }
 
 // Now returns the time of the request in Unix seconds. It is not ahead of the leader's clock.
 func (w *Minter) Now() int64 { return w.now }
@@ -171,19 +177,19 @@ func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
 	return err
 }
 
-// AwaitCPU waits for one turn at the CPU if the issuer's signatures are expensive. Call it before a commit that Mint
-// will follow, because that is the last point at which an overloaded node can reject the request.
+// AwaitCPU waits for one turn at the CPU if the issuer's signatures are expensive. Call it before a commit that
+// MintLogin will follow, because that is the last point at which an overloaded node can reject the request.
 // Errors: errs.Busy, errs.ClientLeft.
 func (w *Minter) AwaitCPU() error {
-	if !keyring.Expensive(w.issuer.signer.Type, pass.Sign) {
+	if w.OnDevice() || !keyring.Expensive(w.issuer.signer.Type, pass.Sign) {
 		return nil
 	}
 	defer w.call.ReleaseCPU()
 	return w.call.CPU().Continue()
 }
 
-// Mint issues a token, and describes it in the audit record. at is its iat: the result of IssueAt, or
-// the time of the log entry that allows the token. Error: *RefusedClaim.
+// Mint issues a token, and describes it in the audit record. at is its iat: the result of IssueAt.
+// Error: *RefusedClaim.
 func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (SignResult, error) {
 	claims, err := w.build(q, at)
 	if err != nil {
@@ -195,7 +201,6 @@ func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (SignResu
 	}
 
 	token.record(a)
-	w.minted = claims
 	return token.SignResult, nil
 }
 

@@ -62,7 +62,12 @@ func (s *Service) Consent(ctx context.Context, c *node.Call, issuer, profileName
 		if err := s.awaitGrantLevel(ctx); err != nil {
 			return nil, err
 		}
-		return w.consent(a, profileName, &req)
+
+		cmd, err = w.consent(a, profileName, &req)
+		if err != nil || w.token.Generation == 0 { // a code isn't signed
+			return cmd, err
+		}
+		return cmd, w.signBeforeCommit(ctx, a)
 	})
 	if err == nil && c.Replayed {
 		err = errConsentSpent

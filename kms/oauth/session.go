@@ -20,7 +20,7 @@ import (
 
 // session issues the tokens of one consent or turn. Everything that can be refused is checked before
 // the command is proposed. The access token is signed after the commit, with the time of the log
-// entry and the grant as it was then.
+// entry and the grant as it was then. A key in a device signs before the commit instead; see device.go.
 type session struct {
 	s       *Service
 	c       *node.Call
@@ -40,6 +40,10 @@ type session struct {
 	audience   []string // audiences of the access token
 	thumbprint string   // of the DPoP key that the access token is bound to; empty for a bearer token
 	resources  bool     // the request has named these audiences, so none may be left out
+
+	checked   *profile.Request // the access token that prepare has checked
+	checkedAt int64            // the iat that prepare has chosen for it
+	early     *jwt.LoginTokens // that token, if it was signed before the commit
 
 	out      wire.ConsentData
 	granted  string // scope of the access token
@@ -86,6 +90,9 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 	if err := w.minter.Check(a, q, at); err != nil {
 		return err
 	}
+	w.checked = q
+	w.checkedAt = at
+
 	if w.login && jose.ScopeIn(w.granted, profile.OpenID) {
 		w.c.Warn(w.minter.MistypedClaims(q, at)...)
 	}
@@ -140,16 +147,20 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	if r.Generation == 0 {
 		w.out.Code, w.out.ExpiresAt = sealed, ends
 		a.Record.KID, a.Record.KeyVersion, a.Record.Alg = "", 0, "" // nothing is signed yet
+		delete(a.Record.Fields, wire.AuditDevice)
+		delete(a.Record.Fields, wire.AuditDeviceKey)
 		return nil
 	}
 	q, err := w.claims(r.Scope, r.Rights)
 	if err != nil {
 		return err
 	}
-	access, err := w.minter.Mint(a, q, r.At)
+	tokens, err := w.tokensFor(a, q, r.At)
 	if err != nil {
 		return err
 	}
+
+	access, idToken := tokens.Release(a)
 	w.out.Token, w.out.JTI, w.out.KID, w.out.ExpiresAt = wire.SecretOf(string(access.Token)), access.JTI, access.KID, access.Expires
 	if w.thumbprint != "" {
 		w.out.TokenType = wire.TokenTypeDPoP
@@ -162,22 +173,26 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
 	}
-	return w.addIDToken(a)
+
+	if idToken != nil {
+		w.out.IDToken = wire.SecretOf(string(idToken))
+	} else if jose.ScopeIn(w.granted, profile.OpenID) {
+		w.warnOfNoIDToken()
+	}
+	return nil
 }
 
-// addIDToken issues an ID token if the access token has the scope openid. A refresh token has no nonce (OpenID
-// Connect Core 1.0, section 12.2).
-func (w *session) addIDToken(a *gate.Admission) error {
-	if !jose.ScopeIn(w.granted, profile.OpenID) {
-		return nil
+// tokensFor returns the tokens for q after a commit at the given Unix second. Only a login or a code has a nonce, and
+// a refresh token doesn't (OpenID Connect Core 1.0, section 12.2).
+func (w *session) tokensFor(a *gate.Admission, q *profile.Request, committed int64) (jwt.LoginTokens, error) {
+	if w.early != nil {
+		revokedBefore := w.issuer.RevokedBefore(w.c.View, w.token.Subject, w.client.Name)
+		if w.earlyTokensFit(q, committed, revokedBefore) {
+			w.issued = w.checkedAt
+			return *w.early, nil
+		}
 	}
-	if !w.issuer.MakesIDTokens(w.token.Profile) {
-		w.warnOfNoIDToken()
-		return nil
-	}
-	token, err := w.minter.MintIDToken(a, w.token.Nonce)
-	w.out.IDToken = wire.SecretOf(string(token))
-	return err
+	return w.minter.MintLogin(a, q, committed, w.token.Nonce)
 }
 
 // stillGranted withholds the response if its tokens were revoked, or if the client or its application

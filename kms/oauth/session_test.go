@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/grant"
 )
 
@@ -55,5 +56,27 @@ func TestTokenRequestRedacts(t *testing.T) {
 	}
 	if out, err := json.Marshal(req); err == nil {
 		t.Errorf("a token request was written as JSON: %s", out)
+	}
+}
+
+func TestEarlyTokensFit(t *testing.T) {
+	t.Parallel()
+	w := &session{checked: &profile.Request{}, checkedAt: 100}
+	for name, tc := range map[string]struct {
+		claims                   profile.Request
+		committed, revokedBefore int64
+		want                     bool
+	}{
+		"same second":            {committed: 100, revokedBefore: 100, want: true},
+		"later commit":           {committed: 101, want: true},
+		"dated after the commit": {committed: 99},
+		"revoked":                {committed: 101, revokedBefore: 101},
+		"another scope":          {committed: 100, claims: profile.Request{Scope: "read"}},
+		"another audience":       {committed: 100, claims: profile.Request{Audience: []string{"a"}}},
+		"other rights":           {committed: 100, claims: profile.Request{Claims: []byte(`{"role":"guest"}`)}},
+	} {
+		if got := w.earlyTokensFit(&tc.claims, tc.committed, tc.revokedBefore); got != tc.want {
+			t.Errorf("%s: got %t, want %t", name, got, tc.want)
+		}
 	}
 }

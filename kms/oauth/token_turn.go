@@ -38,7 +38,7 @@ func (s *Service) turn(ctx context.Context, c *node.Call, issuer string, req *To
 		if w.issuer, w.signer, err = s.jwt.OpenSigner(c, a, issuer); err != nil {
 			return nil, err
 		}
-		cmd, err = w.turn(a, req)
+		cmd, err = w.turn(ctx, a, req)
 		return cmd, oauthRefusal(err, errs.InvalidGrant)
 	})
 	if err == nil {
@@ -71,7 +71,7 @@ func presentedToken(c *node.Call, issuer string, req *TokenRequest) *credential.
 }
 
 // turn validates the request and returns its command.
-func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command, err error) {
+func (w *session) turn(ctx context.Context, a *gate.Admission, req *TokenRequest) (cmd state.Command, err error) {
 	if w.client, err = callingClient(w.c, w.issuer.Name, req.GrantType); err != nil {
 		return nil, err
 	}
@@ -129,7 +129,13 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if w.minter.Now() >= int64(family.Ends()) { // the state's time stands still while nothing is written
 		return nil, refuseGrant(a, "ended")
 	}
-	return cmd, nil
+
+	// A token that was already exchanged goes straight to the log. It consumes nothing, and a slow or failing device
+	// must neither hide its reuse nor delay a retry until it counts as one.
+	if w.token.Generation < family.Generation {
+		return cmd, nil
+	}
+	return cmd, w.signBeforeCommit(ctx, a)
 }
 
 func (req *TokenRequest) checkTurnParameters(client *grant.Client) error {
@@ -209,5 +215,11 @@ func (w *session) turned(a *gate.Admission, result any) error {
 			a.Note("vouched", "true")
 		}
 	}
-	return oauthRefusal(afterCommit(w.issue(a, r)), errs.InvalidGrant)
+
+	err := afterCommit(w.issue(a, r))
+	if errors.Is(err, errs.OutcomeUnknown) && w.minter.OnDevice() && w.retryMayBeReuse() {
+		a.Note("reason", "device_failed")
+		return errNotSigned
+	}
+	return oauthRefusal(err, errs.InvalidGrant)
 }
