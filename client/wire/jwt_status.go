@@ -78,6 +78,7 @@ const (
 	JWTDoubtBareJTI      = "bare_jti"     // only the token itself can be shown not to have been issued
 	JWTDoubtSignature    = "signature"    // it is wrong, or cannot be checked
 	JWTDoubtImportedKey  = "imported_key" // whoever had the key before can sign too
+	JWTDoubtDeviceKey    = "device_key"   // anyone with the device's PIN can sign too
 	JWTDoubtLevel        = "level"        // the cluster is below feature level 8
 	JWTDoubtNoAnswer     = "no_answer"    // a member is down, sealed, too old, or has failed
 	JWTDoubtFormerNode   = "former_node"  // a node was removed or replaced since, or given up in a recovery

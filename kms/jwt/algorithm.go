@@ -24,6 +24,8 @@ type keySpec struct {
 	alg  jose.Alg
 	typ  keystate.KeyType
 	size int // bytes of a generated shared secret; 0 for other types
+
+	typeOmitted bool // typ is only a default, so a device key may have any type that fits alg
 }
 
 func (s keySpec) sameKind(o keySpec) bool { return s.alg == o.alg && s.typ == o.typ }
@@ -36,9 +38,9 @@ func (s keySpec) overhead() int64 {
 
 func (i *IssuerView) spec(alg jose.Alg, typ keystate.KeyType) keySpec {
 	if typ != keystate.HMAC {
-		return keySpec{alg, typ, 0}
+		return keySpec{alg: alg, typ: typ}
 	}
-	return keySpec{alg, typ, max(int(i.key.KeySize), alg.MinKeySize())}
+	return keySpec{alg: alg, typ: typ, size: max(int(i.key.KeySize), alg.MinKeySize())}
 }
 
 // specOf describes a version like v.
@@ -53,17 +55,23 @@ func (i *IssuerView) requestedSpec(r *wire.RotateIssuerRequest) (keySpec, error)
 		requested = string(now.Type)
 	}
 	typ, _, err := keyTypeFor(alg, requested)
-	return i.spec(alg, typ), err
+	spec := i.spec(alg, typ)
+	spec.typeOmitted = r.KeyType.Value == ""
+	return spec, err
 }
 
 // nextVersion makes the issuer's next version, and returns it with its size. It names its algorithm only if that or its type
 // differs from the first version's, so that older nodes can store all others.
 func (s *Service) nextVersion(ctx context.Context, c *node.Call, a *gate.Admission, i *IssuerView, spec keySpec, from *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
 	v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: i.Mount, Name: i.Name, Number: i.key.Latest + 1}, spec, i.Outbound, from)
-	if err == nil && !spec.sameKind(keySpec{alg: jose.Alg(i.Alg), typ: i.key.Type}) {
+	if err != nil {
+		return nil, 0, err
+	}
+
+	if spec.alg != jose.Alg(i.Alg) || v.Type != i.key.Type {
 		v.Alg = string(spec.alg)
 	}
-	return v, size, err
+	return v, size, nil
 }
 
 // leastRoom is the room for claims, in bytes of JSON, that a profile must keep through a change of algorithm. The

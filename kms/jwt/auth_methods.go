@@ -118,5 +118,5 @@ func (i *IssuerView) hasWithdrawn(v *keystate.KeyVersion) bool {
 		return true
 	}
 	gone := v.State == keystate.Destroyed || i.Deleted != 0
-	return gone && !v.Imported
+	return gone && !v.MayHaveSignedElsewhere()
 }

@@ -24,7 +24,8 @@ import (
 //
 // If the compromised version was the signing version, the pending version takes over. A new version
 // is generated if none is pending. An outbound issuer signs nothing until an operator activates
-// another. A dry run is audited but changes nothing.
+// another, and an issuer on a device signs nothing until it adopts another key. The device is never contacted.
+// A dry run is audited but changes nothing.
 //
 // The caller needs the update and sudo capabilities. Errors: errs.IssuerNotFound, errs.KeyDeleted,
 // errs.BadRequest for an unknown kid or a long reason, errs.BadTransition if the version is already
@@ -67,7 +68,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		}
 		before = iv.key
 		cmd := &issuerstate.CompromiseVersion{Issuer: name, Number: v.Number}
-		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {
+		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 && !iv.key.OnDevice() {
 			if cmd.Next, _, err = s.nextVersion(ctx, c, a, iv, iv.specOf(iv.current()), nil); err != nil {
 				return nil, err
 			}
@@ -127,7 +128,13 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 
 // warnOfCompromise says what is left to do when v is marked compromised.
 func warnOfCompromise(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) {
-	if transit.WarnOfCopies(c, v); !iv.Outbound {
+	transit.WarnOfCopies(c, v)
+	transit.WarnOfKeptDeviceKeys(c, v)
+	if iv.needsDeviceKey(c, v) {
+		c.WarnAs(errs.NeedsAction, "the issuer can't sign without this version; "+adoptAdvice(iv.Name))
+	}
+
+	if !iv.Outbound {
 		if next, takesOver := successorOf(c, iv, v); takesOver && next != nil {
 			iv.warnOfTakeover(c, v, next)
 		}
@@ -163,6 +170,8 @@ func compromiseImpact(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) wire
 		return out
 	}
 	switch next, takesOver := successorOf(c, iv, v); {
+	case iv.needsDeviceKey(c, v):
+		out.NeedsDeviceKey = true
 	case next == nil:
 		out.NextUnknown = true
 	case takesOver:

@@ -243,7 +243,13 @@ func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptio
 		if !found || number < k.MinDecryption || number < k.MinAvailable {
 			continue
 		}
-		if version := v.Version(k.Mount, k.Name, number); version != nil && version.State.Accepts() && !version.PublicOnly() && keyring.FitsJWE(version.Type, from.alg) {
+
+		version := v.Version(k.Mount, k.Name, number)
+		if version == nil || !version.State.Accepts() {
+			continue
+		}
+		hasPrivateKey := !version.PublicOnly() && version.Device == nil
+		if hasPrivateKey && keyring.FitsJWE(version.Type, from.alg) {
 			return &decryptionVersion{version, from.alg}, nil
 		}
 	}

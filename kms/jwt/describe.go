@@ -45,6 +45,10 @@ func (i *IssuerView) describeVersion(v *keystate.KeyVersion) wire.IssuerVersion 
 		RemoveAt: timeOf(v.RemoveAt), CompromiseTime: timeOf(v.Compromised), DestructionTime: timeOf(v.Destroyed),
 		Imported: v.Imported, Issuer: v.Iss,
 	}
+	if v.Device != nil {
+		d.Device = v.Device.Name
+		d.DeviceKey = v.Device.Key
+	}
 	if !v.IsPlaceholder() {
 		d.Alg, d.KeyType = i.AlgOf(v), string(v.Type)
 	}

@@ -94,6 +94,9 @@ func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *IssuerView, t
 	if e.version, err = transit.ProducingVersion(c, k, 0, "encryption"); err != nil {
 		return nil, err
 	}
+	if err := transit.CheckInSoftware(e.version, "encrypting tokens"); err != nil {
+		return nil, err
+	}
 	a.Note("encrypted_kid", e.version.KID)
 	a.Note("encrypted_version", fmt.Sprint(e.version.Number))
 	if to.alg == jose.Dir {

@@ -89,6 +89,9 @@ func (i *IssuerView) noSigningKey(c *node.Call) error {
 		return v.State == keystate.Suspended && v.Number == i.key.SignerNumber()
 	}
 	remedy := "rotate its key for a new version"
+	if i.key.OnDevice() {
+		remedy = adoptAdvice(i.Name)
+	}
 	otherwise := ", or rotate the key"
 	if i.pending != nil { // another rotation would be rejected
 		otherwise = "; the next version " + i.whenActive()

@@ -36,7 +36,7 @@ func checkKID(kid string) error {
 	return nil
 }
 
-// issuerVersion creates a version of an issuer's key by importing the supplied key, or by
+// issuerVersion creates a version of an issuer's key by importing or adopting the supplied key, or by
 // generating one if the import request is nil. It also returns the key's actual size in bytes.
 func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, spec keySpec, outbound bool, i *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
 	if i == nil {
@@ -50,19 +50,20 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		return nil, 0, errs.InField("import", errs.Invalid("certificate",
 			"is only for outbound issuers; other issuers publish their keys without certificates"))
 	}
-	v, size, err := s.transit.ImportVersion(ctx, c, a, at, spec.typ, spec.alg.MinKeySize(), i)
+
+	v, size, err := s.importVersion(ctx, c, a, at, spec, i)
 	switch {
-	case errors.Is(err, keyring.ErrImport): // add the requested alg, since the error names only the key type
-		return nil, 0, fmt.Errorf("%w (alg is %s)%s", err, spec.alg, fittingAlg(err))
-	case errs.Field(err) != "":
-		return nil, 0, errs.InField("import", err)
 	case err != nil:
 		return nil, 0, err
-	case issuerstate.KIDTakenFor(&c.View.KeyTable, outbound, v):
+	case issuerstate.KIDTakenFor(&c.View.KeyTable, outbound, v) && !readopts(c.View.State, v):
 		return nil, 0, errs.InField("import", errKIDTaken(at.Name))
 	case !outbound:
 		v.FormerTTL = int64(i.TokenTTL.Value / time.Second)
 		a.Note("token_ttl", fmt.Sprint(v.FormerTTL))
+		if i.KID.Value != "" && !v.MayHaveSignedElsewhere() {
+			c.Warn("without 'token_ttl', Signet assumes that this device key has signed no tokens elsewhere; " +
+				"any such tokens may outlive their revocations, and stop verifying soon after the next rotation")
+		}
 	case i.TokenTTL.Value != 0:
 		c.Warn("'token_ttl' has no effect: an outbound issuer's versions stay until they are destroyed")
 	}
@@ -70,6 +71,33 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		v.Certificates, err = transit.ChainFor(c, a, v, i.Certificate.Value)
 	}
 	return v, size, err
+}
+
+// importVersion unwraps or adopts the key that from describes. It also returns the size of a shared secret.
+func (s *Service) importVersion(
+	ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, spec keySpec, from *wire.IssuerImport,
+) (*keystate.KeyVersion, int, error) {
+	if transit.Adopts(from) {
+		v, err := s.adoptVersion(ctx, c, a, at, spec, from)
+		return v, 0, err
+	}
+
+	v, size, err := s.transit.ImportVersion(ctx, c, a, at, spec.typ, spec.alg.MinKeySize(), from)
+	switch {
+	case errors.Is(err, keyring.ErrImport): // add the requested alg, since the error names only the key type
+		return nil, 0, fmt.Errorf("%w (alg is %s)%s", err, spec.alg, fittingAlg(err))
+	case errs.Field(err) != "":
+		return nil, 0, errs.InField("import", err)
+	}
+	return v, size, err
+}
+
+// hasFormerSigner reports whether a new issuer takes over from another system, whose iss it must then be able to keep.
+func hasFormerSigner(from *wire.IssuerImport) bool {
+	if transit.Adopts(from) {
+		return from.TokenTTL.Value != 0
+	}
+	return from != nil
 }
 
 // fittingAlg returns a hint for an imported key of another kind than the algorithm needs, or "". Only the

@@ -25,7 +25,7 @@ type IssuerView struct {
 	signer   *keystate.KeyVersion            // key version that signs new tokens; nil if none is active
 	versions []*keystate.KeyVersion          // all stored key versions, oldest first
 	byKID    map[string]*keystate.KeyVersion // kid → version, including compromised ones
-	imported []*keystate.KeyVersion          // imported versions, newest first
+	imported []*keystate.KeyVersion          // versions that may have signed outside Signet, newest first
 	pending  *keystate.KeyVersion            // key version that is published but does not sign yet, or nil
 	profiles map[string]*profileView         // name → profile
 	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
@@ -152,7 +152,7 @@ func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 			if v.State == keystate.Pending {
 				out.pending = v
 			}
-			if v.Imported {
+			if v.MayHaveSignedElsewhere() {
 				out.imported = append(out.imported, v)
 			}
 		})
@@ -223,7 +223,7 @@ func (i *IssuerView) version(number int64) (*keystate.KeyVersion, error) {
 // set any exp.
 func (i *IssuerView) maxTokenLifetime() int64 {
 	for _, v := range i.versions {
-		if v.Imported && v.State != keystate.Compromised && v.State != keystate.Destroyed {
+		if v.MayHaveSignedElsewhere() && v.State != keystate.Compromised && v.State != keystate.Destroyed {
 			return issuerstate.MaxCutOff
 		}
 	}

@@ -43,7 +43,8 @@ func (s *Service) lockIssuer(ctx context.Context, c *node.Call, name, operation 
 }
 
 // WriteIssuer creates an issuer and its key, or changes an existing issuer's settings. The caller
-// needs the update capability; create is enough for a new issuer.
+// needs the update capability; create is enough for a new issuer. Adopting a device key also needs sudo on
+// sys/devices/NAME, and can fail with the errors of [transit.Service.AdoptVersion].
 //
 // Errors: errs.BadRequest, errs.UnknownKeyType, errs.KeyDeleted for a deleted issuer.
 func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, req wire.IssuerRequest) (wire.IssuerData, error) {
@@ -69,10 +70,19 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		v.Need = policy.Create
 	}
+	if old == nil && isDryRun(req.Import) {
+		return s.previewIssuer(ctx, c, v, mount, name, &req)
+	}
+
+	before := c.View.State
 	result, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		if old == nil {
-			return s.newIssuer(ctx, c, a, mount, name, &req)
+			cmd, err := s.newIssuer(ctx, c, a, mount, name, &req)
+			if err != nil {
+				return nil, err
+			}
+			return cmd, nil
 		}
 		c.Overwrites(describeIssuer(viewOf(c.View, old)))
 		return changeIssuer(&req, c, old, a)
@@ -80,7 +90,9 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if err != nil {
 		return wire.IssuerData{}, err
 	}
-	if old == nil {
+
+	adopted := adoptedVersion(c, mount, name, req.Import)
+	if old == nil && !readopts(before, adopted) {
 		transit.WarnOfLostName(c, mount, name)
 	}
 	if req.Import != nil {
@@ -103,10 +115,15 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 			warnOfPendingVersion(c, &info)
 		}
 	}
+	if err == nil {
+		info.Adoption = transit.DescribeAdoption(adopted, false)
+	}
 	return info, err
 }
 
-func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *wire.IssuerRequest) (state.Command, error) {
+func (s *Service) newIssuer(
+	ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *wire.IssuerRequest,
+) (*issuerstate.CreateIssuer, error) {
 	set, err := initialSettings(r)
 	if err != nil {
 		return nil, err
@@ -130,15 +147,21 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		return nil, errs.Errorf(errs.BadRequest,
 			"can't create the issuer because the limit of %d issuers, including deleted ones, has been reached",
 			maxIssuers)
+	case transit.Adopts(r.Import) && set.period != 0:
+		return nil, errDevicePeriod
 	}
 	switch {
 	case outbound:
 		err = cmp.Or(checkFormerIssuer(r.Issuer.Value), set.checkOutbound(), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
-	case r.Import != nil:
+	case hasFormerSigner(r.Import):
 		err = checkFormerIssuer(r.Issuer.Value)
 	default:
 		if err = checkWebURL("issuer", r.Issuer.Value, false); err != nil {
-			err = errs.InField("issuer", errs.Errorf(errs.BadRequest, "%s"+outboundHint, err))
+			hint := outboundHint
+			if transit.Adopts(r.Import) {
+				hint += "; if the key has already signed tokens with this iss, set 'token_ttl'"
+			}
+			err = errs.InField("issuer", errs.Errorf(errs.BadRequest, "%s%s", err, hint))
 		}
 	}
 	if err != nil {
@@ -154,7 +177,8 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		a.Note("outbound", "true")
 	}
 	at := transit.VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}
-	v, size, err := s.issuerVersion(ctx, c, a, at, keySpec{alg, typ, size}, outbound, r.Import)
+	spec := keySpec{alg: alg, typ: typ, size: size, typeOmitted: r.KeyType.Value == ""}
+	v, size, err := s.issuerVersion(ctx, c, a, at, spec, outbound, r.Import)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +188,15 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
 			DeletionAllowed: r.DeletionAllowed.Value, Outbound: outbound, EndSessionEndpoint: set.endSession,
 		},
-		Key:     keystate.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
+		Key: keystate.Key{
+			Mount:          mount,
+			Name:           name,
+			Type:           v.Type,
+			Issuer:         name,
+			KeySize:        uint32(size),
+			Imported:       v.Imported,
+			ImportRotation: true,
+		},
 		Version: *v,
 	}, nil
 }
@@ -175,11 +207,16 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	if old.Deleted != 0 {
 		return nil, deletedIssuer(c.View, old)
 	}
-	if r.Import != nil {
-		return nil, errs.InField("import", errs.Errorf(errs.BadRequest,
-			"the issuer %s already exists and has a key; import the next version with jwt/rotate/%[1]s (signet issuer rotate %[1]s --import FILE)", old.Name))
+	current := viewOf(c.View, old)
+	if r.Import != nil && !current.repeatsAdoption(r.Import) {
+		flags := "--import FILE"
+		if transit.Adopts(r.Import) {
+			flags = "--device NAME --device-key LABEL"
+		}
+		return nil, errs.InField("import", errs.Errorf(errs.BadRequest, "the issuer %s already exists and has a key; "+
+			"import the next version with jwt/rotate/%[1]s (signet issuer rotate %[1]s %s)", old.Name, flags))
 	}
-	if err := checkFixedFields(r, viewOf(c.View, old)); err != nil {
+	if err := checkFixedFields(r, current); err != nil {
 		return nil, err
 	}
 	was := issuerSettings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint, old.EndSessionEndpoint}
@@ -190,7 +227,10 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	if err := set.checkOutbound(); err != nil && old.Outbound {
 		return nil, err
 	}
-	if was.jwksURI == "" && set.jwksURI == viewOf(c.View, old).jwksURI() { // the default, as a read shows it
+	if set.period != 0 && c.View.UsesDevice(current.key) {
+		return nil, errDevicePeriod
+	}
+	if was.jwksURI == "" && set.jwksURI == current.jwksURI() { // the default, as a read shows it
 		set.jwksURI = ""
 	}
 	cmd := &issuerstate.ConfigIssuer{
@@ -331,6 +371,11 @@ func asCreated(r *wire.IssuerRequest, current wire.IssuerData, created int64) (w
 		v := current.Versions[0]
 		out.versions = []*keystate.KeyVersion{{Number: uint32(v.Version), Type: typ, KID: v.KID, Imported: v.Imported, State: keystate.Active, Created: created, Activated: created}}
 		out.signer, out.key.Latest = out.versions[0], uint32(v.Version)
+		if v.Device != "" {
+			out.signer.Type = keystate.KeyType(v.KeyType)
+			out.signer.Device = &keystate.Device{Name: v.Device, Key: v.DeviceKey}
+			out.key.NoteActivation(out.signer)
+		}
 	}
 	return describeIssuer(out), nil
 }

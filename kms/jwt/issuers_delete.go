@@ -58,6 +58,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 			return nil, errs.Errorf(errs.DeletionNotAllowed, "deletion is not allowed for the issuer %s; set deletion_allowed first", name)
 		}
 		mount = i.Mount
+		transit.WarnOfKeptDeviceKeys(c, viewOf(c.View, i).versions...)
 		return &issuerstate.DeleteIssuer{Name: name, Grace: int64(wait), Basis: stored.BasedOn(c.View.Mount(issuerMount + "/"))}, nil
 	})
 	if err == nil && mount != "" {

@@ -33,6 +33,9 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 			return nil, err
 		}
 		cmd, err := transit.StateCommand(&req, a, iv.key, v)
+		if err == nil && req.State.Value == string(keystate.Destroyed) {
+			transit.WarnOfKeptDeviceKeys(c, v)
+		}
 		return cmd, s.transit.AwaitIfBadTransition(ctx, c, err)
 	})
 	if err != nil {

@@ -84,6 +84,10 @@ func (i *IssuerView) checkActivation(c *node.Call, v *keystate.KeyVersion) error
 				name, rules.NeedsCertificate(), v.Number, i.Name)
 		}
 	}
+	if i.key.OnDevice() && v.Device == nil {
+		c.Warnf("version %d is a software key, so the issuer's tokens are no longer signed in a device", v.Number)
+	}
+
 	var lacks []string
 	for _, f := range []struct {
 		name     string
@@ -245,6 +249,8 @@ func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersi
 		return "", err
 	}
 	defer use.Close()
+	transit.NoteDevice(a, v)
+
 	now := time.Unix(0, c.Now())
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-certificateBackdate), NotAfter: now.Add(ttl),

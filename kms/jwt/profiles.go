@@ -272,6 +272,11 @@ func checkTransitKey(c *node.Call, mount string, e *profile.Encrypt) error {
 	if err := transit.CheckTokenKey(c.View.State, k); err != nil {
 		return errs.InField("encrypt.transit_key", err)
 	}
+	if c.View.UsesDevice(k) {
+		return errs.InField("encrypt.transit_key", errs.Errorf(errs.KeyTypeUnsupported,
+			"the key %s can't encrypt tokens because it is in a device, where it can only sign; "+
+				"use a software key", k.Name))
+	}
 	if err := keyring.CheckJWE(k.Type, jose.KeyAlg(e.Alg), jose.Enc(e.Enc)); err != nil {
 		why := fmt.Sprintf("the key %s is of type %s, which cannot be used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
 		return badProfile(&profile.Error{Field: "encrypt", Why: why})

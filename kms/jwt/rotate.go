@@ -22,7 +22,8 @@ import (
 // req.Import if that is set, and is generated otherwise. The version starts signing after the lead
 // time, which gives verifiers time to refresh their cached JWKS. The caller needs the update
 // capability. It is warned if an imported key will stop signing, and of what another algorithm changes.
-// An outbound issuer's version waits for [Service.Activate].
+// An outbound issuer's version waits for [Service.Activate]. Once an issuer is on a device, req.Import must name
+// a device key (errs.RotationNotAllowed); see [transit.Service.AdoptVersion].
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted; errs.BadTransition if a version is already pending.
 // errs.BadRequest, errs.UnknownKeyType, errs.ClusterLevel. For an import, also errs.UnwrapFailed and errs.KeyRejected.
@@ -33,62 +34,111 @@ func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, r
 // RotateFrom is RotateIssuer for the scheduler. The from argument is the version that the caller
 // expects to be signing. If another version is signing, or no automatic rotation is due any longer,
 // the call succeeds without effect. Pass 0 to behave exactly like RotateIssuer. req may be nil.
-func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, req *wire.RotateIssuerRequest) (wire.RotationData, error) {
+func (s *Service) RotateFrom(
+	ctx context.Context, c *node.Call, name string, from uint32, req *wire.RotateIssuerRequest,
+) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
 	req = cmp.Or(req, &wire.RotateIssuerRequest{})
-	i := req.Import
+	automatic := from != 0
+
 	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
 	if err != nil {
 		return wire.RotationData{}, err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: transit.VersionAction(i), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
+
+	op := node.Operation{
+		Name:   operation,
+		Need:   policy.Update,
+		Action: transit.VersionAction(req.Import),
+		Key:    mount + "/" + name,
+	}
+	if isDryRun(req.Import) {
+		return s.previewRotation(ctx, c, op, name, req)
+	}
+
+	_, err = s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		iv, err := findAnyIssuer(c.View, name)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case from != 0 && (iv.key.SignerNumber() != from || !rotationDue(c, iv)):
+		}
+
+		stillDue := iv.key.SignerNumber() == from && rotationDue(c, iv)
+		if automatic && !stillDue {
 			return nil, nil // another request has replaced version "from", has started to, or has changed the period
-		case iv.pending != nil:
-			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; cancel it to start again (signet issuer cancel-rotation %[1]s)", name, iv.pending.Number, iv.whenActive())
 		}
-		spec, err := iv.requestedSpec(req)
-		if err == nil && !spec.sameKind(iv.specOf(iv.current())) {
-			a.Note("former_alg", string(iv.CurrentAlg()))
-			err = cmp.Or(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
-		}
+
+		cmd, err := s.rotateCommand(ctx, c, a, iv, req)
 		if err != nil {
 			return nil, err
 		}
-		a.Record.Alg = string(spec.alg)
-		a.Note("key_type", string(spec.typ))
-		v, size, err := s.nextVersion(ctx, c, a, iv, spec, i)
-		if err != nil {
-			return nil, err
-		}
-		if old := iv.importedSigner(); old != nil {
-			a.Note("replaces_imported", old.KID)
-		}
-		cmd := &issuerstate.RotateIssuer{Issuer: name, Version: *v}
-		if from != 0 {
+		if automatic {
 			cmd.Basis = stored.BasedOn(iv.Issuer)
-		}
-		if v.Imported || size > int(iv.key.KeySize) {
-			cmd.KeySize = uint32(size)
 		}
 		return cmd, nil
 	})
-	if err == nil {
-		warnOfImportedKey(c, name)
-		warnOfGeneratedKey(c, name)
-		warnOfImportedKID(c, name, i)
-		warnOfNextAlg(c, name)
-		if i != nil {
-			transit.WarnIfShared(c, mount, name)
-		}
+	out, err := s.finishScheduleChange(c, name, err)
+	if err != nil {
+		return out, err
 	}
-	return s.finishScheduleChange(c, name, err)
+
+	warnOfImportedKey(c, name)
+	warnOfGeneratedKey(c, name)
+	warnOfImportedKID(c, name, req.Import)
+	warnOfNextAlg(c, name)
+	if req.Import != nil {
+		transit.WarnIfShared(c, mount, name)
+	}
+
+	out.Adoption = transit.DescribeAdoption(adoptedVersion(c, mount, name, req.Import), false)
+	return out, nil
+}
+
+// rotateCommand validates a rotation, and generates, imports, or adopts its version.
+func (s *Service) rotateCommand(
+	ctx context.Context, c *node.Call, a *gate.Admission, iv *IssuerView, req *wire.RotateIssuerRequest,
+) (*issuerstate.RotateIssuer, error) {
+	if iv.pending != nil {
+		return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; "+
+			"cancel it to start again (signet issuer cancel-rotation %[1]s)",
+			iv.Name, iv.pending.Number, iv.whenActive())
+	}
+	if err := iv.checkKeySource(req.Import); err != nil {
+		return nil, err
+	}
+
+	spec, err := iv.requestedSpec(req)
+	if err == nil && !spec.sameKind(iv.specOf(iv.current())) {
+		a.Note("former_alg", string(iv.CurrentAlg()))
+		err = cmp.Or(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+	}
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Alg = string(spec.alg)
+	a.Note("key_type", string(spec.typ))
+
+	v, size, err := s.nextVersion(ctx, c, a, iv, spec, req.Import)
+	if err != nil {
+		return nil, err
+	}
+	if v.Device != nil {
+		// The size of an RSA key, and so of its signatures, is known only now.
+		if err := iv.checkChange(iv.specOf(v)); err != nil {
+			return nil, err
+		}
+		iv.warnOfAdoption(c, v)
+	}
+	if old := iv.importedSigner(); old != nil {
+		a.Note("replaces_imported", old.KID)
+	}
+
+	cmd := &issuerstate.RotateIssuer{Issuer: iv.Name, Version: *v}
+	if v.Imported || size > int(iv.key.KeySize) {
+		cmd.KeySize = uint32(size)
+	}
+	return cmd, nil
 }
 
 // whenActive completes a sentence about the pending version.
@@ -171,6 +221,10 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 			return nil, errs.Errorf(errs.BadTransition, "no rotation of the issuer %s is under way", name)
 		}
 		a.Record.KeyVersion, a.Record.KID = p.Number, p.TokenKID()
+		if p.Device != nil {
+			transit.WarnOfKeptDeviceKeys(c, p)
+			c.Warn("a device key can be adopted only once, so create another key before you rotate again")
+		}
 		return &issuerstate.CancelRotation{Issuer: name, Number: p.Number}, nil
 	})
 	return s.finishScheduleChange(c, name, err)

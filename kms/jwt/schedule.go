@@ -42,6 +42,9 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 	add := func(at int64, event string, k *keystate.KeyVersion, expected bool) {
 		if at != 0 {
 			e := wire.RotationEvent{Time: timeOf(at), Event: event, Version: int(k.Number), KID: k.TokenKID(), Expected: expected, Imported: k.Imported}
+			if k.Device != nil {
+				e.Device = k.Device.Name
+			}
 			if k.Number <= iv.key.Latest {
 				e.Alg = iv.AlgOf(k)
 			}

@@ -70,6 +70,9 @@ func (s *Service) trace(ctx context.Context, q question, e *jwt.Examined, out *w
 		doubt(out, wire.JWTDoubtBareJTI, "no record proves that a token with this jti was issued; only the token itself can show that none was")
 	case version == nil:
 		doubt(out, wire.JWTDoubtSignature, "no record proves that it was issued, and its signature is wrong or cannot be checked here")
+	case version.Device != nil:
+		doubt(out, wire.JWTDoubtDeviceKey, "no record proves that it was issued, and its key is in a device, "+
+			"where anyone with the PIN can sign without Signet; check the device's own log")
 	case version.Imported:
 		doubt(out, wire.JWTDoubtImportedKey, "its key was imported, so whoever had the key before may have signed it")
 	default:
