@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -32,35 +33,42 @@ import (
 //
 // Errors: the same as Verify.
 func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token string) (Verdict, error) {
-	var out Verdict
-	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
-	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		if token == "" {
-			return errs.Errorf(errs.BadRequest, "missing token to decrypt")
-		}
-		w, err := s.newVerifier(c, i, u, &d)
-		if err != nil {
-			return err
-		}
-		a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(token))
-		t, err := w.decrypt(a, token)
-		if err != nil {
-			return err
-		}
-		w.record(a, token, &t)
-		if out = t.verdict(); !out.Active {
-			w.hintAtVerdict(token, &t)
-			hintSigned(c, token, t.reason)
-		}
-		if d.Explain {
-			out.Checks = w.explainNested(token, &t)
-		}
-		return nil
+	op := node.Operation{
+		Name:    "jwt/decrypt",
+		Need:    policy.Update,
+		Action:  pass.Verify,
+		Further: func() []gate.Right { return decryptRights(c, issuer) },
+	}
+	return useIssuer(s, c, op, issuer, ordinaryOnly, func(r issuerCall) (Verdict, error) {
+		return r.decrypt(&d, token)
 	})
+}
+
+func (r issuerCall) decrypt(d *VerifyOptions, token string) (Verdict, error) {
+	if token == "" {
+		return Verdict{}, errs.Errorf(errs.BadRequest, "missing token to decrypt")
+	}
+	w, err := r.newVerifier(d)
 	if err != nil {
 		return Verdict{}, err
 	}
-	return out, nil
+
+	r.a.Record.Input = r.s.hashOfToken(r.issuer, []byte(token))
+	t, err := w.decrypt(r.a, token)
+	if err != nil {
+		return Verdict{}, err
+	}
+	w.record(r.a, token, &t)
+
+	verdict := t.verdict()
+	if !verdict.Active {
+		w.hintAtVerdict(token, &t)
+		hintSigned(r.c, token, t.reason)
+	}
+	if d.Explain {
+		verdict.Checks = w.explainNested(token, &t)
+	}
+	return verdict, nil
 }
 
 // decrypt checks a compact JWE and the token inside it. An error means that the node failed, not
@@ -77,12 +85,7 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 	if credential.IsOpaqueToken(content) { // its holder could test guesses at its claims with those of the JWE's header
 		return checkedToken{reason: jose.ReasonMalformed}, nil
 	}
-	return w.verifyAnd(content, func(t *checkedToken) jose.Reason {
-		if e.Header.CheckReplicated(t.claims) != nil {
-			return jose.ReasonMalformed
-		}
-		return jose.ReasonNone
-	})
+	return w.verifyInside(e, content)
 }
 
 // decryptJWE decrypts e with the transit key identified by the kid header. Call it at most once per
@@ -240,7 +243,13 @@ func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptio
 		if !found || number < k.MinDecryption || number < k.MinAvailable {
 			continue
 		}
-		if version := v.Version(k.Mount, k.Name, number); version != nil && version.State.Accepts() && !version.PublicOnly() && keyring.FitsJWE(version.Type, from.alg) {
+
+		version := v.Version(k.Mount, k.Name, number)
+		if version == nil || !version.State.Accepts() {
+			continue
+		}
+		hasPrivateKey := !version.PublicOnly() && version.Device == nil
+		if hasPrivateKey && keyring.FitsJWE(version.Type, from.alg) {
 			return &decryptionVersion{version, from.alg}, nil
 		}
 	}
@@ -266,4 +275,19 @@ func (i *IssuerView) numberOf(v *replica.View, k *keystate.Key, kid string) (uin
 	i.kids.Store(k.Name, index)
 	number, ok := index.byKID[kid]
 	return number, ok
+}
+
+// IssuersEncryptingWith returns the issuers that may use a transit key to encrypt and decrypt their tokens.
+// Their callers need no capability on that key.
+func IssuersEncryptingWith(v *replica.View, k *keystate.Key) (names []string) {
+	v.Issuers(func(i *issuerstate.Issuer) {
+		if i.Deleted != 0 || i.Mount != k.Mount {
+			return
+		}
+		keys, err := viewOf(v, i).decryptionKeys()
+		if err != nil || slices.ContainsFunc(keys, func(d decryptionKey) bool { return d.key == k.Name }) {
+			names = append(names, i.Name)
+		}
+	})
+	return names
 }

@@ -7,14 +7,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -268,6 +272,11 @@ func checkTransitKey(c *node.Call, mount string, e *profile.Encrypt) error {
 	if err := transit.CheckTokenKey(c.View.State, k); err != nil {
 		return errs.InField("encrypt.transit_key", err)
 	}
+	if c.View.UsesDevice(k) {
+		return errs.InField("encrypt.transit_key", errs.Errorf(errs.KeyTypeUnsupported,
+			"the key %s can't encrypt tokens because it is in a device, where it can only sign; "+
+				"use a software key", k.Name))
+	}
 	if err := keyring.CheckJWE(k.Type, jose.KeyAlg(e.Alg), jose.Enc(e.Enc)); err != nil {
 		why := fmt.Sprintf("the key %s is of type %s, which cannot be used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
 		return badProfile(&profile.Error{Field: "encrypt", Why: why})
@@ -333,4 +342,15 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 			"so logins with that profile can't refresh their tokens until you recreate it")
 	}
 	return err
+}
+
+// noteProfileChange adds a profile's settings to the audit record of a write.
+func noteProfileChange(a *gate.Admission, before, after *issuerstate.Profile) {
+	changes.Note(a, before, after, func(p *issuerstate.Profile) changes.Object {
+		return changes.Object{
+			Declared: settings.For[wire.Profile](),
+			Data:     jsontext.Value(p.Definition),
+			ID:       p.Issuer + "/" + p.Name,
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
@@ -71,18 +72,10 @@ func (s *Service) UseProof(c *node.Call, p *Proof) error {
 	return nil
 }
 
-// checkHolder checks that an active token was presented by its holder (RFC 9449, section 7). thumbprint
-// names the key that the token is bound to, or is "". p is nil if the token came as Bearer.
-// Errors: those of [Proof.Check] and [Service.UseProof].
-func (s *Service) checkHolder(c *node.Call, thumbprint string, p *Proof) error {
-	if err := matchHolder(c, thumbprint, p); err != nil || p == nil {
-		return err
-	}
-	return s.UseProof(c, p)
-}
-
-// matchHolder is checkHolder without the use of the proof.
-func matchHolder(c *node.Call, thumbprint string, p *Proof) error {
+// checkHolder decides whether a token was presented as its binding requires. thumbprint names the key that the token
+// is bound to, or is "". p is nil if the token came with the Bearer scheme. The caller must then call
+// [Service.UseProof] to prevent a replay. Errors: those of [Proof.Check].
+func checkHolder(c *node.Call, thumbprint string, p *Proof) error {
 	switch {
 	case thumbprint == "" && p == nil:
 		return nil
@@ -108,3 +101,45 @@ func boundKey(claims *jose.Claims) string {
 	}
 	return claims.KeyThumbprint()
 }
+
+// checkProof gives bad_proof unless the token's holder presented it (RFC 9449, section 7), and keeps the cause in
+// t.proofError. It runs late, so that only valid tokens can fill the replay cache, but before the scope check, so that
+// only the holder learns which scope is missing. Error: errs.Busy.
+func (w *verifier) checkProof(t *checkedToken) (jose.Reason, error) {
+	if w.allowBound {
+		return jose.ReasonNone, nil
+	}
+
+	err := checkHolder(w.c, t.boundKey(), w.proof)
+	if err == nil && w.proof != nil {
+		err = w.s.UseProof(w.c, w.proof)
+	}
+
+	switch {
+	case errors.Is(err, errs.InvalidDPoPProof), errors.Is(err, errs.UseDPoPNonce):
+		t.proofError = err
+		return jose.ReasonBadProof, nil
+	case err != nil:
+		return "", err
+	case w.proof != nil:
+		return w.recheckValidity(t), nil
+	}
+	return jose.ReasonNone, nil
+}
+
+// recheckValidity rejects a token that expired while its proof was waiting for CPU time.
+func (w *verifier) recheckValidity(t *checkedToken) jose.Reason {
+	w.required.Now = nowSeconds(w.c)
+	return t.claims.CheckValidity(&w.required)
+}
+
+// tokenType returns the token_type of a token with a valid signature (RFC 9449, section 6.2).
+func tokenType(claims *jose.Claims) string {
+	if boundKey(claims) != "" {
+		return wire.TokenTypeDPoP
+	}
+	return wire.TokenTypeBearer
+}
+
+const boundHint = "the token is bound to a key (DPoP): let jwt/authorize check the request's proof, " +
+	"or check it yourself and send allow_bound"
