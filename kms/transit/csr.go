@@ -6,6 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
+	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -32,57 +33,76 @@ type requestInfo struct {
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.KeyTypeUnsupported, errs.BadRequest,
 // errs.VersionTooNew, errs.VersionTooOld, errs.VersionState, errs.ApprovalRequired.
-func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.CSRRequest) (out *wire.CSRData, err error) {
+func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.CSRRequest) (*wire.CSRData, error) {
 	op := node.Operation{Name: "transit/keys/csr", Need: policy.Update}
 	m, err := FindMount(c, ref)
 	if err != nil {
 		return nil, s.node.Refuse(c, op, err)
 	}
-	op.Action, op.Key = pass.Sign, m.UUID+"/"+ref.Name
-	err = s.node.Read(c, op, func(a *gate.Admission) error {
-		k, err := certifiableKey(c, a, ref)
-		if err != nil {
-			return err
-		}
-		v, err := ProducingVersion(c, k, req.Version.Value, "signing")
-		if err != nil {
-			return err
-		}
-		a.Record.Alg, a.Record.KeyVersion, a.Record.KID = string(k.Type), v.Number, v.KID
-		info, err := csrInfo(c, req.CSR.Value, v)
-		if err != nil {
-			return err
-		}
-		algorithm, options, err := csrAlgorithm(v)
-		if err != nil {
-			return err
-		}
-		a.Record.Input = s.node.Hash(hashCSR, op.Key, info)
-		if err := s.checkApproval(c, a, k, v, options, info); err != nil {
-			return err
-		}
-		use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
-		if err != nil {
-			return err
-		}
-		defer use.Close()
-		sig, err := use.Sign(v, options, info)
-		if err != nil {
-			return err
-		}
-		a.Record.Output = s.node.Hash(gate.HashSignature, op.Key, sig)
-		der, err := asn1.Marshal(struct {
-			Info      asn1.RawValue
-			Algorithm pkix.AlgorithmIdentifier
-			Signature asn1.BitString
-		}{asn1.RawValue{FullBytes: info}, algorithm, asn1.BitString{Bytes: sig, BitLength: 8 * len(sig)}})
-		out = &wire.CSRData{Name: k.Name, Type: KeyInfo{Key: k}.VaultType(), CSR: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}))}
+	op.Action = pass.Sign
+	op.Key = m.UUID + "/" + ref.Name
+
+	var out *wire.CSRData
+	err = s.node.Read(c, op, func(a *gate.Admission) (err error) {
+		out, err = s.signCSR(c, a, ref, &req)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	return out, nil
+}
+
+func (s *Service) signCSR(c *node.Call, a *gate.Admission, ref KeyRef, req *wire.CSRRequest) (*wire.CSRData, error) {
+	k, err := certifiableKey(c, a, ref)
+	if err != nil {
+		return nil, err
+	}
+	v, err := ProducingVersion(c, k, req.Version.Value, "signing")
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Alg = string(k.Type)
+	a.Record.KeyVersion = v.Number
+	a.Record.KID = v.KID
+
+	info, err := csrInfo(c, req.CSR.Value, v)
+	if err != nil {
+		return nil, err
+	}
+	algorithm, options, err := csrAlgorithm(v)
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Input = s.node.Hash(hashCSR, k.ID(), info)
+
+	use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
+	if err != nil {
+		return nil, err
+	}
+	defer use.Close()
+	signature, err := s.signIfApproved(c, a, use, k, v, options, info)
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Output = s.node.Hash(gate.HashSignature, k.ID(), signature)
+
+	text, err := encodeCSR(info, algorithm, signature)
+	return &wire.CSRData{Name: k.Name, Type: KeyInfo{Key: k}.VaultType(), CSR: text}, err
+}
+
+// encodeCSR returns a CertificationRequest (RFC 2986, section 4.2) as PEM.
+func encodeCSR(info []byte, algorithm pkix.AlgorithmIdentifier, signature []byte) (string, error) {
+	der, err := asn1.Marshal(struct {
+		Info      asn1.RawValue
+		Algorithm pkix.AlgorithmIdentifier
+		Signature asn1.BitString
+	}{
+		Info:      asn1.RawValue{FullBytes: info},
+		Algorithm: algorithm,
+		Signature: asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)},
+	})
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
 }
 
 // hashCSR is the kind of audit hash for the signed part of a request. It is not gate.HashSigned,
@@ -108,7 +128,8 @@ func csrInfo(c *node.Call, template string, v *keystate.KeyVersion) ([]byte, err
 			return nil, err
 		}
 	}
-	info.Version, info.PublicKey = 0, asn1.RawValue{FullBytes: v.Public}
+	info.Version = 0
+	info.PublicKey = asn1.RawValue{FullBytes: v.Public}
 	return asn1.Marshal(info)
 }
 
@@ -134,4 +155,51 @@ func csrAlgorithm(v *keystate.KeyVersion) (pkix.AlgorithmIdentifier, keyring.Opt
 	}
 	_, err := asn1.Unmarshal(v.Public, &spki)
 	return spki.Algorithm, keyring.Options{}, err
+}
+
+// extensionRequest is the attribute of a certificate request that holds extensions (RFC 2985, section 5.4.2).
+type extensionRequest struct {
+	Type   asn1.ObjectIdentifier
+	Values [][]pkix.Extension `asn1:"set"`
+}
+
+// fitExtensions returns a template's attributes for a key of type t. It removes the key identifiers,
+// which name the template's key, and warns of that and of a key usage that t cannot have. An attribute
+// without an identifier stays byte for byte.
+func fitExtensions(c *node.Call, t keystate.KeyType, attributes []asn1.RawValue) (out []asn1.RawValue, err error) {
+	unfit := func(e pkix.Extension) bool {
+		switch e.Id.String() {
+		case "2.5.29.14", "2.5.29.35": // RFC 5280, sections 4.2.1.2 and 4.2.1.1
+			c.Warn("the template's subject or authority key identifier names another key, and was left out; the CA computes the right one")
+			return true
+		case "2.5.29.15": // section 4.2.1.3
+			const keyEncipherment, dataEncipherment = 2, 3
+			var usage asn1.BitString
+			if _, err := asn1.Unmarshal(e.Value, &usage); err == nil && !t.RSA() && usage.At(keyEncipherment)+usage.At(dataEncipherment) != 0 {
+				c.Warn("the template's key usage has keyEncipherment or dataEncipherment, which a key of type " +
+					string(t) + " doesn't support; a CA may reject the request")
+			}
+		}
+		return false
+	}
+	for _, attribute := range attributes {
+		var r extensionRequest
+		if _, err := asn1.Unmarshal(attribute.FullBytes, &r); err != nil || len(r.Values) != 1 {
+			out = append(out, attribute)
+			continue
+		}
+		had := len(r.Values[0])
+		r.Values[0] = slices.DeleteFunc(r.Values[0], unfit)
+		switch len(r.Values[0]) {
+		case had:
+		case 0:
+			continue
+		default:
+			if attribute.FullBytes, err = asn1.Marshal(r); err != nil {
+				return nil, err
+			}
+		}
+		out = append(out, attribute)
+	}
+	return out, nil
 }
