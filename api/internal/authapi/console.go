@@ -12,6 +12,7 @@ import (
 func ConsoleRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "sys/console/session", Operation: "sys/console/session/open", Body: rest.NoBody,
+			Wrapping: rest.NeverWrap,
 			Summary: "Exchange the caller's token for a console session. Needs no policy, but a rule can deny it. With " +
 				"?own_token=true, the token of an external login ends with the session.",
 			Handler: rest.HandleQuery(openSession)},
@@ -31,7 +32,7 @@ var errNoConsole = errs.Errorf(errs.Unsupported, "the console is disabled on thi
 
 func listLogins(rq *rest.Request, _ *rest.Nothing) (*wire.ConsoleLogins, error) {
 	rq.WithoutRecord()
-	if err := rq.Begin(true); err != nil {
+	if err := rq.BeginWithoutAudit(); err != nil {
 		return nil, err
 	}
 	return rq.Server.KMS.Mounts.ConsoleLogins(rq.Call)

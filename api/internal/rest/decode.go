@@ -1,24 +1,31 @@
 package rest
 
 import (
+	"bytes"
 	"errors"
+	"mime"
 	"net/http"
+	"net/url"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-var errBodyIsForm = errs.New(http.StatusBadRequest, wire.InvalidJSON, `the body is a form, not a JSON object: this endpoint takes only JSON, such as {"name": "value"}`)
+var errBodyIsForm = errs.New(http.StatusBadRequest, wire.InvalidJSON,
+	`the body is a form, not a JSON object: this endpoint takes only JSON, such as {"name": "value"}`)
 
 // decode reads the request body, if the route takes one, and decodes it into the given value.
 func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
-	if _, none := in.(*Nothing); none || rq.HTTP.Body == nil || rq.HTTP.Body == http.NoBody {
+	_, takesNothing := in.(*Nothing)
+	if takesNothing || !rq.hasBody() {
 		rq.warnOfBody()
 		return rq.idempotent(nil)
 	}
+
 	from := rq.Server.bodies
 	if rq.anonymous() {
 		from = rq.Server.publicBodies
@@ -28,49 +35,68 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 		return err
 	}
 	defer rq.releaseBody(b)
+
 	if err := rq.retainMemory(b); err != nil {
 		return err
 	}
 	if err := rq.idempotent(b.buf); err != nil {
 		return err
 	}
-	text := b.buf
-	if isForm(rq.HTTP, text) {
-		if !rq.Route.Vault {
-			return errBodyIsForm
-		}
-		if text, err = formToJSON(text); err != nil {
-			return err
-		}
-	}
-	if text, err = rewrite(text); err != nil {
+
+	text, err := rq.asJSON(b.buf)
+	if err != nil {
 		return err
 	}
-	warning, err := DecodeJSON(text, in, !rq.Route.Vault)
-	err = listKnownFields(err, text, in)
+	text, err = rewrite(text)
+	if err != nil {
+		return err
+	}
+	if err := rq.decodeFields(text, in); err != nil {
+		return err
+	}
+
+	return rq.limitItems(b, in)
+}
+
+// asJSON converts a form to JSON on a Vault-compatible path, and rejects it on other paths.
+func (rq *Request) asJSON(body []byte) ([]byte, error) {
+	switch {
+	case !isForm(rq.HTTP, body):
+		return body, nil
+	case !rq.Route.Vault:
+		return nil, errBodyIsForm
+	}
+	return formToJSON(body)
+}
+
+// decodeFields decodes JSON into the given value, and warns of fields that have no effect.
+func (rq *Request) decodeFields(text []byte, in any) error {
+	warning, err := decodeJSON(text, in, !rq.Route.Vault, rq.Route.ResetValues)
+	if err != nil {
+		return listKnownFields(err, text, in)
+	}
+
 	if warning != "" {
 		rq.Warnings().Warn(warning)
 	}
-	if err == nil {
-		rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)
-		if rq.Call != nil {
-			rq.Call.Emptied = emptiedSettings(text, in)
-		}
-		err = rq.limitItems(b, in)
+	rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)
+	if rq.Call != nil {
+		rq.Call.Emptied = emptiedSettings(text, in)
 	}
-	return err
+	return nil
 }
 
 // idempotent passes the Idempotency-Key header to the call, along with the method, path, query and
 // body that identify the request. PUT counts as POST.
 func (rq *Request) idempotent(body []byte) error {
 	keys := rq.HTTP.Header[wire.HeaderIdempotencyKey]
-	if len(keys) == 0 || rq.Call == nil || rq.Route.Auth == ByShares { // a ceremony counts each share once anyway
+	if len(keys) == 0 || rq.Call == nil || rq.Route.IgnoresIdempotencyKey {
 		return nil
 	}
 	if len(keys) > 1 {
 		return ErrDuplicateIdempotencyKey
 	}
+
 	method := rq.Origin.Method
 	if method == http.MethodPut {
 		method = http.MethodPost
@@ -78,8 +104,8 @@ func (rq *Request) idempotent(body []byte) error {
 	if rq.MustWrap {
 		method += " wrapped" // so that repeating the request without the header does not return the bare result
 	}
-	if rq.Route.Operation == "sys/wrapping/wrap" {
-		body = nil // the state would keep a hash of the secret, against which guesses could be tested; a repeat is refused either way
+	if rq.Route.SecretBody {
+		body = nil
 	}
 	return rq.Call.Idempotent(keys[0], []byte(method), []byte(rq.Origin.Path), []byte(rq.HTTP.URL.RawQuery), body)
 }
@@ -91,7 +117,8 @@ func nameLargestField(err error, request any) error {
 		return err
 	}
 	var fields map[string]jsontext.Value
-	if text, failed := json.Marshal(request); failed != nil || json.Unmarshal(text, &fields) != nil || len(fields) == 0 {
+	text, failed := json.Marshal(request)
+	if failed != nil || json.Unmarshal(text, &fields) != nil || len(fields) == 0 {
 		return err
 	}
 	largest := ""
@@ -100,5 +127,52 @@ func nameLargestField(err error, request any) error {
 			largest = name
 		}
 	}
-	return errs.Errorf(errs.BadRequest, "%v; the largest field of this request is '%s', with %d bytes", err, largest, len(fields[largest]))
+	return errs.Errorf(errs.BadRequest, "%v; the largest field of this request is '%s', with %d bytes",
+		err, largest, len(fields[largest]))
+}
+
+// FormBody is the size limit of a form in bytes, which is enough for a fully escaped 64 KiB token.
+const FormBody = 256 << 10
+
+// ErrFormSyntax is the error for a form that can't be parsed.
+var ErrFormSyntax = errs.New(http.StatusBadRequest, wire.BadRequest,
+	"the body is not a form: name=value pairs in UTF-8 with & between them, escaped as %XX")
+
+// HasFormType reports whether the request's Content-Type is that of a form.
+func HasFormType(r *http.Request) bool {
+	typ, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return err == nil && typ == "application/x-www-form-urlencoded"
+}
+
+// isForm reports whether a body is form-encoded. Besides having the form content type, the body
+// must start with a field name. The content type alone proves little, because curl sends it by
+// default.
+func isForm(r *http.Request, body []byte) bool {
+	body = bytes.TrimSpace(body)
+	if len(body) == 0 || body[0] == '{' { // the body is empty or JSON, as most are
+		return false
+	}
+	name, _, pair := bytes.Cut(body, []byte("="))
+	return HasFormType(r) && pair && mountpath.ValidName(string(name))
+}
+
+// formToJSON converts a form to a JSON object for Vault-compatible paths. Values become strings, and
+// a repeated name becomes a list of strings.
+func formToJSON(body []byte) ([]byte, error) {
+	form, err := url.ParseQuery(string(bytes.TrimSpace(body)))
+	if err != nil {
+		return nil, ErrFormSyntax
+	}
+	object := make(map[string]any, len(form))
+	for name, values := range form {
+		object[name] = values
+		if len(values) == 1 {
+			object[name] = values[0]
+		}
+	}
+	out, err := json.Marshal(object)
+	if err != nil { // Marshal fails only if the form contains invalid UTF-8
+		return nil, ErrFormSyntax
+	}
+	return out, nil
 }

@@ -33,7 +33,8 @@ func (t *router) noRoute(r *http.Request) error {
 	case first == "":
 		why = "no such endpoint; the API's paths begin with /v1/, and docs/api.md lists them"
 	case first == "auth":
-		why = "no such endpoint; the auth methods are tokens, approle, jwt, oidc, kubernetes and cert, and docs/api.md lists their paths"
+		why = "no such endpoint; the auth methods are tokens, approle, jwt, oidc, kubernetes and cert, and " +
+			"docs/api.md lists their paths"
 	case mountpath.Reserved(first):
 		why = "no such endpoint; docs/api.md lists all endpoints"
 	default:
@@ -53,7 +54,7 @@ func (t *router) explainNoMount(rq *Request, err error) error {
 	if mountpath.Reserved(mount) {
 		why = t.explain(rq.HTTP)
 	} else if why == "" {
-		why = lackAdvice("/v1/" + mount)
+		why = adviceForUnsupported("/v1/" + mount)
 	}
 	if why == "" {
 		return err
@@ -68,9 +69,9 @@ func (t *router) explain(r *http.Request) string {
 	}
 
 	slashed := t.mayHaveSlashInName(r.URL.Path)
-	advice := lackAdvice(r.URL.Path)
+	advice := adviceForUnsupported(r.URL.Path)
 	// A jwt mount is often named after a method that Signet lacks, such as github or aws.
-	onlyNamedAlike := slashed && advice == lackAdvice("auth/github")
+	onlyNamedAlike := slashed && advice == adviceForUnsupported("auth/github")
 	if advice != "" && !onlyNamedAlike {
 		return advice
 	}
@@ -137,30 +138,30 @@ func (p *pattern) String() string {
 	return "/" + strings.NewReplacer("{", ":", "}", "").Replace(strings.Join(p.segments, "/"))
 }
 
-// nearest names the patterns that are one slip away from path. It returns "" if there are none, or
-// too many to help. A misspelt word is more likely than another slip. If a name may have a slash, that
+// nearest names the patterns that are one typo away from path. It returns "" if there are none, or
+// too many to help. A misspelled word is more likely than another typo. If a name may have a slash, that
 // explains an added segment better than any pattern does.
 func (t *router) nearest(path string, slashed bool) string {
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
 		if _, rest, ok := mountpath.CutAppRole(below); ok {
 			path = "/v1/" + mountpath.AppRole + "/" + rest
-		} else if f, ok := fold(below); ok {
+		} else if f, ok := t.fold(below); ok {
 			path = "/v1/" + f.path
 		}
 	}
 	given := leadingSegments(path[1:])
-	var misspelt, others []string
+	var misspelled, others []string
 	for _, p := range t.patterns {
-		switch slip := p.slip(given); {
-		case slip == replaced:
-			misspelt = append(misspelt, p.String())
-		case slip == added && slashed:
-		case slip != unrelated:
+		switch typo := p.typo(given); {
+		case typo == replaced:
+			misspelled = append(misspelled, p.String())
+		case typo == added && slashed:
+		case typo != unrelated:
 			others = append(others, p.String())
 		}
 	}
-	if misspelt != nil {
-		others = misspelt
+	if misspelled != nil {
+		others = misspelled
 	}
 	if len(others) > 3 {
 		return ""
@@ -169,20 +170,20 @@ func (t *router) nearest(path string, slashed bool) string {
 	return strings.Join(others, " or ")
 }
 
-// slip compares the segments of a path with the pattern.
-func (p *pattern) slip(given []string) edit {
+// typo compares the segments of a path with the pattern.
+func (p *pattern) typo(given []string) edit {
 	want := p.segments
 	kind, at := oneEdit(len(given), len(want), func(i, j int) bool {
 		return fitsSegment(given[i], want[j])
 	})
-	telling := func(word string) bool {
+	distinctive := func(word string) bool {
 		return word != "v1" && word != "token" && !isVariable(word) && !mountpath.Reserved(word)
 	}
 	switch {
 	case kind == replaced && !sameWord(given[at], want[at]):
 		return unrelated
-	case kind == omitted && !slices.ContainsFunc(slices.Concat(want[:at], want[at+1:]), telling):
-		return unrelated // sys/WORD is no slip of sys/policy/WORD
+	case kind == omitted && !slices.ContainsFunc(slices.Concat(want[:at], want[at+1:]), distinctive):
+		return unrelated // sys/WORD is no typo of sys/policy/WORD
 	}
 	return kind
 }
@@ -241,4 +242,53 @@ func oneEdit(n, m int, equal func(i, j int) bool) (kind edit, at int) {
 		return added, at
 	}
 	return unrelated, at
+}
+
+const slashAdvice = "names can't contain a slash, so if the name in this path has one, replace it with '-' or '.'"
+
+// mayHaveSlashInName reports whether path would match a route if several of its segments were one name, as in
+// auth/jwt/role/acme/shop. It uses only the route table, so it reveals nothing about the mounts.
+func (t *router) mayHaveSlashInName(path string) bool {
+	below, versioned := strings.CutPrefix(path, "/v1/")
+	if !versioned {
+		return false
+	}
+
+	candidates := []string{below}
+	if belowAuthMethod(below) {
+		for _, method := range t.methods {
+			if mount := method.mountIn(below); mount != "" {
+				candidates = append(candidates, "auth/"+method.typ+below[len(mount):])
+			}
+		}
+	} else if folded, ok := t.fold(below); ok {
+		candidates = append(candidates, folded.path)
+	}
+
+	for _, candidate := range candidates {
+		given := leadingSegments("v1/" + candidate)
+		for _, p := range t.patterns {
+			if p.endsInSplitName(given) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// endsInSplitName reports whether the pattern ends in a name, and the path continues after it.
+func (p *pattern) endsInSplitName(given []string) bool {
+	length := len(p.segments)
+	if len(given) <= length || !isVariable(p.segments[length-1]) {
+		return false
+	}
+	return slices.EqualFunc(given[:length], p.segments, fitsSegment)
+}
+
+// fitsSegment reports whether a path's segment matches that of a pattern.
+func fitsSegment(given, want string) bool {
+	if want == "{mount}" {
+		return !mountpath.Reserved(given)
+	}
+	return given == want || isVariable(want)
 }
