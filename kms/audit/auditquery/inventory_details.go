@@ -28,6 +28,7 @@ func keyDetails(st *state.State, k *keystate.Key, issuer *issuerstate.Issuer) wi
 	}
 
 	details.State = effectiveState(k, current)
+	details.Device, details.DeviceKey = deviceOf(current)
 	hasLimit := current.Type.ShortNonce() && !k.Convergent
 	details.RotationDue = hasLimit && current.Encryptions >= keystate.MaxEncryptions/2
 	if current.Number > st.FirstVersion(k.Mount, k.Name) {
@@ -69,11 +70,22 @@ func hasClassicalVersion(st *state.State, k *keystate.Key) (found bool) {
 
 func keyVersions(st *state.State, k *keystate.Key) (versions []wire.AuditKeyVersion) {
 	st.EachVersion(k, func(v *keystate.KeyVersion) {
+		device, label := deviceOf(v)
 		versions = append(versions, wire.AuditKeyVersion{
-			Version: int(v.Number),
-			State:   string(v.State),
-			Created: timeOf(v.Created),
+			Version:   int(v.Number),
+			State:     string(v.State),
+			Created:   timeOf(v.Created),
+			Device:    device,
+			DeviceKey: label,
 		})
 	})
 	return versions
+}
+
+// deviceOf returns empty strings for a software version.
+func deviceOf(v *keystate.KeyVersion) (device, label string) {
+	if v.Device == nil {
+		return "", ""
+	}
+	return v.Device.Name, v.Device.Key
 }

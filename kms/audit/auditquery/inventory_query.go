@@ -104,7 +104,7 @@ func keyGroups() map[string]func(*wire.AuditKey) bool {
 	type key = *wire.AuditKey
 	return map[string]func(key) bool{
 		"signing":          func(k key) bool { return k.Kind == "issuer" || keystate.KeyType(k.Type).Signs() },
-		"encryption":       func(k key) bool { return k.Kind != "issuer" && keystate.KeyType(k.Type).Encrypts() },
+		"encryption":       encrypts,
 		"hmac":             func(k key) bool { return k.Type == wire.KeyHMAC },
 		"never-rotated":    func(k key) bool { return k.LastRotation.IsZero() },
 		"not-quantum-safe": func(k key) bool { return !k.QuantumSafe.Value },
@@ -220,4 +220,9 @@ func choicesOf(keys []wire.AuditKey) wire.AuditKeyTotals {
 		return slices.Sorted(maps.Keys(set))[:min(len(set), maxChoices)]
 	}
 	return wire.AuditKeyTotals{Mounts: first(mounts), Owners: first(owners), Tags: first(tags)}
+}
+
+// encrypts reports whether a key can encrypt. An RSA key can't if it belongs to an issuer or is in a device.
+func encrypts(k *wire.AuditKey) bool {
+	return k.Kind != "issuer" && k.Device == "" && keystate.KeyType(k.Type).Encrypts()
 }
