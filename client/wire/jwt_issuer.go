@@ -54,7 +54,8 @@ type IssuerImport struct {
 	KID String `json:"kid,omitzero"`
 
 	// The longest lifetime of the tokens that were signed before the import. After the next rotation, the key stays in
-	// the JWKS for this long. The default and maximum is 10 years.
+	// the JWKS for this long. The default and maximum is 10 years. If you omit it for a device key, Signet assumes that
+	// the key has signed no tokens.
 	TokenTTL Duration `json:"token_ttl,omitzero"`
 
 	// The key's certificate chain in PEM, leaf first. Only an outbound issuer accepts it.
@@ -113,7 +114,7 @@ type IssuerData struct {
 	Outbound bool `json:"outbound,omitzero"`
 
 	// The device, such as an HSM, that the key is in or is moving to. If it is present, every new version must be
-	// adopted from a device. It is `unknown` if all device versions were lost in a disaster recovery.
+	// adopted from a device. It is `unknown` if the current version was lost in a disaster recovery.
 	Device string `json:"device,omitzero"`
 	// The device key that the request adopted, or would adopt in a dry run. Other responses omit it.
 	Adoption *DeviceAdoption `json:"adoption,omitzero"`

@@ -189,7 +189,7 @@ func TestNothingHappened(t *testing.T) {
 			got = append(got, c)
 		}
 	}
-	if want := []Code{Sealed, NoLeader, NoLease, AuditUnavailable, StorageFull, Overloaded, RateLimited}; !slices.Equal(got, want) {
+	if want := []Code{Sealed, NoLeader, NoLease, AuditUnavailable, StorageFull, Overloaded, DeviceUnavailable, RateLimited}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

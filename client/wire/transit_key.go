@@ -180,7 +180,7 @@ type KeyData struct {
 	VersionInfo map[string]KeyVersionInfo `json:"version_info,omitzero"`
 
 	// The device, such as an HSM, that the key is in or is moving to. If it is present, every new version must be
-	// adopted from a device. It is `unknown` if all device versions were lost in a disaster recovery.
+	// adopted from a device. It is `unknown` if the current version was lost in a disaster recovery.
 	Device string `json:"device,omitzero"`
 	// The device key that the request adopted, or would adopt in a dry run. Other responses omit it.
 	Adoption *DeviceAdoption `json:"adoption,omitzero"`

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // describeIssuer returns an issuer's settings and key versions, without key material.
@@ -25,6 +26,9 @@ func describeIssuer(i *IssuerView) wire.IssuerData {
 	}
 	for n, v := range i.versions {
 		d.Versions[n] = i.describeVersion(v)
+	}
+	if len(i.versions) > 0 {
+		d.Device = transit.DeviceName(i.key, i.signer, i.versions[len(i.versions)-1])
 	}
 	if !i.Outbound {
 		d.Documents = wire.DocumentsOf(i.Name)

@@ -27,6 +27,18 @@ func adoptAdvice(issuer string) string {
 		" --device NAME --device-key LABEL'"
 }
 
+// SignsSingly reports whether the SDK must not combine calls to the issuer, because its device would sign a batch's
+// tokens one after another. It doesn't check the caller's policies.
+func SignsSingly(c *node.Call, name string) bool {
+	issuer := c.View.Issuer(name)
+	if issuer == nil {
+		return false
+	}
+
+	key := c.View.Key(issuer.Mount, issuer.Name)
+	return key != nil && key.OnDevice()
+}
+
 // adoptVersion returns the device key that from names as an uncommitted version for the algorithm in spec.
 func (s *Service) adoptVersion(
 	ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, spec keySpec, from *wire.IssuerImport,

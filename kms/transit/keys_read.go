@@ -23,6 +23,7 @@ type KeyInfo struct {
 	Adoption *wire.DeviceAdoption   // set only in the response to an adoption
 
 	approvalRule *wire.ApprovalRule
+	device       string   // see DeviceName
 	issuerPeriod wire.Int // set only in the summary of an issuer's key
 
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
@@ -227,6 +228,7 @@ func describeKey(st *state.State, k *keystate.Key, r VersionRange) KeyInfo {
 		first = last - NewestVersions + 1
 	}
 	out := KeyInfo{Key: asSigner(st, k), approvalRule: ApprovalRuleOf(st, k)}
+	out.device = DeviceName(k, st.VersionOf(k, k.SignerNumber()), st.VersionOf(k, k.Latest))
 	if first <= last {
 		out.Versions = make([]*keystate.KeyVersion, 0, last-first+1)
 	}

@@ -40,6 +40,7 @@ func (k KeyInfo) data() *wire.KeyData {
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),
 		SupportsSigning: k.Type.Signs(), SupportsDerivation: k.Type.Derives(),
 		LatestIsSigning: k.LatestIsSigning,
+		Device:          k.device,
 		Adoption:        k.Adoption,
 	}
 	if k.plain && k.LatestIsSigning {

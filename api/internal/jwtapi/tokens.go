@@ -90,6 +90,9 @@ func signJWT(rq *rest.Request, in *wire.JWTSignBody) (any, error) {
 	for i := range in.BatchInput {
 		reqs = append(reqs, requestOf(&in.BatchInput[i].JWTSignInput, in.BatchInput[i].Scope))
 	}
+	if rq.W.Header().Get(wire.HeaderCoalesce) != "" && jwt.SignsSingly(rq.Call, rq.Vars["issuer"]) {
+		rq.W.Header().Del(wire.HeaderCoalesce)
+	}
 	results, err := rq.Server.KMS.JWT.Sign(rq.Call, rq.Vars["issuer"], rq.Vars["profile"], reqs, in.Context, batch)
 	if err != nil {
 		return nil, err
