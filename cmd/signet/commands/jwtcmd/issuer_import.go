@@ -51,7 +51,7 @@ func (f *importFlags) add(c *cli.Env, cmd *cobra.Command, confirmer *cli.Confirm
 		"with --import or --device: the `kid` in the key's existing tokens (default: the kid from the file, or the RFC 7638 thumbprint)")
 	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl",
 		"with --import or --device: maximum lifetime of the tokens that the previous signer issued, "+
-			"such as 24h (default: 10 years for --import, and 0 for --device)")
+			"such as 24h (default: 10 years; with --device, no earlier tokens are assumed)")
 }
 
 // wrapped reads the --import file and returns its key, wrapped for the server. It returns nil

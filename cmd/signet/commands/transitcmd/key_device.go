@@ -45,9 +45,7 @@ func adopt(
 
 	key, err := label.send("", write)
 	if cli.CodeOf(err) == wire.ApprovalRequired {
-		path := cli.KeyPath{Mount: label.cmd.Flag("mount").Value.String(), Name: name}
-		return cli.WithHints(err, "to see the device key's kid, add --dry-run",
-			"request approval with: signet approval request "+path.Args("--next-kid KID --reason REASON"))
+		return cli.WithHints(err, "once the request is approved, run this command again")
 	}
 	if err != nil {
 		return adoption.Explain(err)

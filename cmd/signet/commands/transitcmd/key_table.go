@@ -70,14 +70,11 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 }
 
 func abilities(key wire.KeyData) (out []string) {
-	if key.Keys[strconv.Itoa(key.DefaultVersion)].Device != "" {
-		return []string{"sign, verify"}
-	}
-
+	inSoftware := key.Keys[strconv.Itoa(key.DefaultVersion)].Device == ""
 	for _, a := range []struct {
 		has  bool
 		name string
-	}{{key.SupportsSigning, "sign, verify"}, {key.SupportsEncryption, "encrypt"}, {key.SupportsDecryption, "decrypt, rewrap"}, {true, "hmac"}} {
+	}{{key.SupportsSigning, "sign, verify"}, {key.SupportsEncryption, "encrypt"}, {key.SupportsDecryption, "decrypt, rewrap"}, {inSoftware, "hmac"}} {
 		if a.has {
 			out = append(out, a.name)
 		}

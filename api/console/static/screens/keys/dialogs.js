@@ -24,7 +24,7 @@ export function DeleteKey({ info: key, mount, at, onClose }) {
       command=${command`signet key delete ${key.name} ${mountFlag(mount)}`} act=${act}
       onDone=${() => go("keys", { mount })} onClose=${onClose}>
       <p>The key stops working immediately. It can be undeleted during the mount's grace period, by default 7 days.
-        ${" "}Then it is destroyed${key.supports_encryption && html`, and <b>what it encrypted is lost</b>`}.</p>
+        ${" "}Then it is destroyed${key.supports_decryption && html`, and <b>what it encrypted is lost</b>`}.</p>
       <${RemainsInDevice} device=${key.device} />
       <${LastUse} mount=${mount} name=${key.name} />
       ${key.owner && html`<p>Its owner is <b><${Text} value=${key.owner} /></b>.</p>`}
@@ -49,7 +49,7 @@ export function CompromiseKey({ info: key, mount, at, change }) {
         `Version ${version} was marked compromised.`)}>
       <p>
         Signet will never use this version again, not even to verify or decrypt.
-        ${key.supports_encryption && html` <b>Rewrap its ciphertexts first, or you lose that data.</b>`}
+        ${key.supports_decryption && html` <b>Rewrap its ciphertexts first, or you lose that data.</b>`}
         ${" "}<b>You can't undo this.</b> If you aren't sure, suspend the version instead.
       </p>
       <${Field} label="Version" options=${choices.map((v) => [v.version, `${v.version}, ${v.state}`])} value=${version}

@@ -17,10 +17,8 @@ export function operationsOf(key) {
     ...key.supports_signing && { sign: { label: "Sign", takes: ["message"], gives: proof } },
     ...key.type === "hmac" && { hmac: { label: "Make an HMAC", takes: ["message"], gives: proof } },
     ...(key.supports_signing || key.type === "hmac") && { verify: { label: "Verify", takes: ["message", proof] } },
-    ...key.supports_encryption && !key.keys?.[key.default_version]?.device && {
-      encrypt: { label: "Encrypt", takes: ["message"], gives: "ciphertext" },
-      decrypt: { label: "Decrypt", takes: ["ciphertext"] },
-    },
+    ...key.supports_encryption && { encrypt: { label: "Encrypt", takes: ["message"], gives: "ciphertext" } },
+    ...key.supports_decryption && { decrypt: { label: "Decrypt", takes: ["ciphertext"] } },
   };
 }
 
