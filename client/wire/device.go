@@ -18,7 +18,7 @@ type DeviceAdoption struct {
 
 // DeviceList is the response data for GET sys/devices.
 type DeviceList struct {
-	// The devices that are configured on any node that responded, sorted by name.
+	// The devices that a key needs or that are configured on any node that responded, sorted by name.
 	Devices []DeviceStatus `json:"devices"`
 }
 
@@ -31,8 +31,8 @@ type DeviceStatus struct {
 // DeviceNode is the state of a device on one node.
 type DeviceNode struct {
 	Node string `json:"node"` // The ID of the node.
-	// The state: `ready`, `starting`, `unavailable`, `pin_rejected`, `not_configured`, or `unknown`. The node signs
-	// with the device only if it is `ready`.
+	// The state: `ready`, `degraded`, `starting`, `unavailable`, `pin_rejected`, `not_configured`, or `unknown`. The
+	// node signs with the device only if it is `ready` or `degraded`.
 	State string    `json:"state"`
 	Cause string    `json:"cause,omitzero"` // Why the device isn't ready.
 	Since time.Time `json:"since,omitzero"` // When the device entered this state, if the node knows.
@@ -41,6 +41,7 @@ type DeviceNode struct {
 // Values of DeviceNode.State.
 const (
 	DeviceStateReady         = "ready"
+	DeviceStateDegraded      = "degraded"       // the device responds, but one of its keys recently failed to sign
 	DeviceStateStarting      = "starting"       // the device's program hasn't responded yet
 	DeviceStateUnavailable   = "unavailable"    // the device failed, and the node keeps trying
 	DeviceStatePINRejected   = "pin_rejected"   // the node doesn't log in again until it receives SIGHUP

@@ -52,6 +52,7 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 		}
 	}
 	private = []prometheus.Collector{
+		newDeviceCollector(s.LocalDevices),
 		gauge("signet_cpu_waiting_requests", "Requests that are waiting for CPU time for an expensive operation.",
 			func() float64 { return float64(s.node.CPU.Waiting() + s.node.Keygen.Waiting()) }),
 		gauge("signet_keys", "Number of keys.", count(func(k, _, _, _ int) int { return k })),

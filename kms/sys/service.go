@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Service reports health and metrics, and rotates the audit log. It is safe for concurrent
+// Service reports health, metrics, and the state of devices, and rotates the audit log. It is safe for concurrent
 // use.
 type Service struct {
 	node     *node.Node
@@ -19,11 +19,14 @@ type Service struct {
 	audit    *audit.Log
 	cfg      config.Config
 	sealing  *sealing.Service
+
+	deviceReports *node.Question[struct{}, deviceReport]
+	neededDevices neededDevices
 }
 
-// New returns the sys service for n. Call it before the node is unsealed.
+// New returns the sys service for n. Call it before the replica serves peers.
 func New(n *node.Node, seals *sealing.Service) *Service {
-	return &Service{
+	s := &Service{
 		node:     n,
 		replica:  n.Replica,
 		proposer: n.Proposer,
@@ -32,4 +35,6 @@ func New(n *node.Node, seals *sealing.Service) *Service {
 		cfg:      n.Config,
 		sealing:  seals,
 	}
+	s.deviceReports = node.NewQuestion(n, "devices", s.reportDevices)
+	return s
 }

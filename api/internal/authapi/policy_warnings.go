@@ -85,6 +85,8 @@ func capabilitiesFor(method string, r *rest.Route) policy.Capability {
 	switch {
 	case r.Auth == rest.Public && !r.HandlerChecksPolicy:
 		return 0
+	case r.Path == "" && r.FurtherNeedsSudo: // r stands for a FurtherPolicyPath
+		return policy.Sudo
 	case method == rest.MethodList:
 		return policy.List
 	case method == http.MethodGet, method == http.MethodHead:

@@ -55,9 +55,10 @@ func (s *Server) RoutesOfRule(rule string) (routes map[string][]*Route, unknown 
 		}
 		knownMount = knownMount || matchesRule(p.policySegments, belowMount, true)
 	}
-	for _, segments := range t.furtherPolicyPaths {
-		if matchesRule(segments, words, glob) {
-			routes[http.MethodPost] = append(routes[http.MethodPost], &Route{Auth: ByToken})
+	for _, r := range t.furtherPolicyPaths {
+		if matchesRule(strings.Split(r.FurtherPolicyPath, "/"), words, glob) {
+			standIn := &Route{Auth: ByToken, FurtherNeedsSudo: r.FurtherNeedsSudo}
+			routes[http.MethodPost] = append(routes[http.MethodPost], standIn)
 		}
 	}
 	return routes, !knownMount && len(routes) == 0

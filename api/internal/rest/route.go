@@ -52,6 +52,8 @@ type Route struct {
 	HandlerChecksPolicy bool
 	// FurtherPolicyPath tells policy warnings of a path without a route, on which some requests also need update.
 	FurtherPolicyPath string
+	// FurtherNeedsSudo says that those requests need sudo there instead of update.
+	FurtherNeedsSudo bool
 	// Errors replaces Vault's format of errors, if it is not nil.
 	Errors *ErrorFormat
 

@@ -21,7 +21,7 @@ type router struct {
 
 	ruledPaths         []ruledPath    // from Route.BeforeRouting
 	longVariables      []longVariable // from Route.LastVariable
-	furtherPolicyPaths [][]string     // from Route.FurtherPolicyPath, split at slashes
+	furtherPolicyPaths []*Route       // the routes that have a FurtherPolicyPath
 
 	methods []authMethod // in the order of the route table
 	// mountAt is auth.Service.MountAt.
@@ -75,7 +75,7 @@ func (s *Server) newRouter(areas []Area) router {
 			t.ruledPaths = append(t.ruledPaths, newRuledPath(r))
 		}
 		if r.FurtherPolicyPath != "" {
-			t.furtherPolicyPaths = append(t.furtherPolicyPaths, strings.Split(r.FurtherPolicyPath, "/"))
+			t.furtherPolicyPaths = append(t.furtherPolicyPaths, r)
 		}
 
 		p := t.patternFor(r)

@@ -114,6 +114,19 @@ type Answer[A any] struct {
 	Why    string // as from Ask
 }
 
+// Failure explains a nonempty Why to an operator.
+func (a Answer[A]) Failure() string {
+	switch a.Why {
+	case wire.AuditNodeSealed:
+		return "the node is sealed"
+	case wire.AuditNodeSilent:
+		return "the node didn't respond"
+	case wire.AuditNodeTooOld:
+		return "the node runs an earlier release"
+	}
+	return "the request to the node failed; see the server log"
+}
+
 // AskAll asks all members at once. A removed one is not asked, and has wire.AuditNodeRemoved.
 func (q *Question[Q, A]) AskAll(ctx context.Context, in Q) ([]Answer[A], error) {
 	list, err := q.node.Machine.Membership()
