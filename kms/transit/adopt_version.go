@@ -75,7 +75,10 @@ func (s *Service) AdoptVersion(
 		c.Warn("the device reports that this key is or was extractable, so a copy may exist outside the device; " +
 			"if that matters, generate a key in the device that is sensitive and not extractable")
 	}
-	return adoptedVersion(at, key), nil
+
+	v := adoptedVersion(at, key)
+	s.peerDevices.warnIfMissing(ctx, c, v)
+	return v, nil
 }
 
 // maxDeviceKey is the maximum length of a label in bytes, which also bounds the record of a rejected request.

@@ -24,6 +24,8 @@ type Service struct {
 
 	budgets  sync.Map // maps each VersionID to the *budget of encryptions that this node has reserved
 	requests mountCounts
+
+	peerDevices *peerDevices
 }
 
 // Keyless runs the operations of a transit mount that use no key.
@@ -40,6 +42,7 @@ func New(n *node.Node) *Service {
 		audit:    n.Audit,
 		log:      n.Log,
 	}
+	s.peerDevices = newPeerDevices(n)
 	n.Replica.OnCommand(s.onReservation)
 	n.Replica.OnSeal(s.budgets.Clear) // sealing discards this node's reserved encryptions, as a restart does
 	return s
