@@ -112,6 +112,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n, s.Checkpoints, s.Cosign)
 	s.Alarms.WatchKeys(&jwtAuth.Issuers, &oidcAuth.Issuers, s.JWT.ForeignKeys)
+	s.Alarms.WatchDevices(s.Sys.LocalDevices)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){

@@ -130,6 +130,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot fetch the keys of an external issuer"
           runbook: docs/monitoring/alarms.md#issuer_keys_old
+      - alert: SignetDeviceUnavailable
+        expr: signet_alarm_active{alarm="device_unavailable"} > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A signing device is failing on {{ $labels.instance }}"
+          description: >-
+            {{ range printf "signet_device_problem_info{job=%q,instance=%q}" $labels.job $labels.instance | query -}}
+            Device {{ .Labels.device }}: {{ .Labels.cause }}. {{ end }}Run 'signet device status' for details.
+          runbook: docs/monitoring/alarms.md#device_unavailable
+      - alert: SignetDeviceWrongSignature
+        expr: signet_alarm_active{alarm="device_wrong_signature"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A signing device returned a wrong signature to {{ $labels.instance }}"
+          runbook: docs/monitoring/alarms.md#device_wrong_signature
   - name: signet-operations
     rules:
       - alert: SignetNodeDown

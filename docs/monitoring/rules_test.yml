@@ -12,6 +12,28 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="SignetLogLinesDropped",instance="a"}', value: 1}
+  - name: a device alert names the cause, and a brief failure fires none
+    interval: 1m
+    input_series:
+      - {series: 'signet_alarm_active{job="signet",instance="a",alarm="device_unavailable"}', values: 0 1 1 1}
+      - {series: 'signet_device_problem_info{job="signet",instance="a",device="hsm",cause="wrong_pin"}', values: _ 1 1 1}
+      - {series: 'signet_alarm_active{job="signet",instance="b",alarm="device_unavailable"}', values: 0 0 1 1}
+      - {series: 'signet_alarm_active{job="signet",instance="c",alarm="device_wrong_signature"}', values: 0 0 0 1}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SignetDeviceUnavailable",instance="a"}', value: 1}
+          - {labels: '{alertname="SignetDeviceWrongSignature",instance="c"}', value: 1}
+    alert_rule_test:
+      - alertname: SignetDeviceUnavailable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: signet, instance: a, alarm: device_unavailable, severity: critical}
+            exp_annotations:
+              summary: A signing device is failing on a
+              description: "Device hsm: wrong_pin. Run 'signet device status' for details."
+              runbook: docs/monitoring/alarms.md#device_unavailable
   - name: the rules of alarms fire once each, after 20 healthy minutes
     interval: 1m
     input_series:

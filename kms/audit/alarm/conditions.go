@@ -12,13 +12,14 @@ const (
 	sealTokenUrgent = time.Hour // with more time left, a failed renewal may be retried for a window
 )
 
-// conditions checks this node's disks, certificate, seal tokens and fetched keys, and the audit logs.
+// conditions checks this node's disks, devices, certificate, seal tokens and fetched keys, and the audit logs.
 func (s *Service) conditions(now time.Time) map[key]finding {
 	found := map[key]finding{}
 	s.checkAuditLogs(found)
 	s.checkCheckpoints(found)
 	s.checkWitnesses(found)
 	s.checkIssuerKeys(now, found)
+	s.checkDevices(now, found)
 	disk := func(subject string, free int64) {
 		if least := s.options.MinFree; free < least+least/10 {
 			found[key{diskLow, subject}] = finding{free < least, map[string]string{

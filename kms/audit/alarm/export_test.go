@@ -3,6 +3,8 @@ package alarm
 import (
 	"context"
 	"time"
+
+	"github.com/signet-kms/signet/kms/internal/device"
 )
 
 // Pass moves the clock of the alarms on by d, and evaluates them.
@@ -38,4 +40,13 @@ func (s *Service) SetMaxStall(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.maxStall = d
+}
+
+// SetDevice stops the clock of the alarms, and makes them see one device with the given status.
+func (s *Service) SetDevice(status device.Status) {
+	s.Pass(0)
+
+	s.round.Lock()
+	defer s.round.Unlock()
+	s.deviceStatus = func() []device.Status { return []device.Status{status} }
 }

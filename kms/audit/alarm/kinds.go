@@ -22,6 +22,9 @@ const (
 	certificate    = "certificate_expiry"
 	sealToken      = "seal_token_expiry"
 	issuerKeysOld  = "issuer_keys_old"
+
+	deviceUnavailable    = "device_unavailable"
+	deviceWrongSignature = "device_wrong_signature"
 )
 
 // kind describes an alarm.
@@ -52,6 +55,8 @@ var kinds = [...]kind{
 	{certificate, true, "the TLS certificate expires soon or has expired"},
 	{sealToken, true, "the token of a transit seal expires soon or has expired"},
 	{issuerKeysOld, true, "the keys of another issuer cannot be fetched"},
+	{deviceUnavailable, true, "a signing device is failing on this node"},
+	{deviceWrongSignature, true, "a signing device returned a signature that doesn't match its public key"},
 }
 
 // logText maps an alarm to its wording in the server log, if that differs from its detail. Details can't change,

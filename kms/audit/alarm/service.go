@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/audit/cosign"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
@@ -41,6 +42,9 @@ type Service struct {
 	peers       map[string]*peer     // node id → its last report
 	sealWarning map[string]time.Time // seal name → start of its warning
 	file        stateFile
+
+	deviceStatus func() []device.Status
+	devices      map[string]*deviceHistory // by name; guarded by round
 
 	mu        sync.Mutex           // never held during I/O or by a request
 	active    map[key]time.Time    // alarm that this node raised → when
