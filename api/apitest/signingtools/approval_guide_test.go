@@ -19,7 +19,13 @@ import (
 // approvalGuideBlock returns the first code block of the approval guide that contains the words.
 func approvalGuideBlock(t *testing.T, words string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/approvals.md")
+	return guideBlock(t, "approvals.md", words)
+}
+
+// guideBlock returns the first code block of a page of the manual that contains the words.
+func guideBlock(t *testing.T, name, words string) string {
+	t.Helper()
+	page, err := os.ReadFile("../../../docs/" + name)
 	apitest.NoError(t, err)
 
 	for _, block := range regexp.MustCompile("(?s)```(?:console|hcl)\n(.*?)```").FindAllSubmatch(page, -1) {
@@ -42,6 +48,11 @@ func replaceInGuide(t *testing.T, text, old, replacement string) string {
 
 // asGuideApprover returns a copy of h for a person who has logged in through the mock provider.
 func (h *host) asGuideApprover(n *apitest.Node, provider *mockissuer.Issuer, name string) *host {
+	return h.asGuidePerson(n, provider, "", name)
+}
+
+// asGuidePerson is like asGuideApprover for any role. An empty role selects the default.
+func (h *host) asGuidePerson(n *apitest.Node, provider *mockissuer.Issuer, role, name string) *host {
 	claims := mockissuer.Claims{
 		"sub":            name,
 		"email":          name + "@example.com",
@@ -51,7 +62,8 @@ func (h *host) asGuideApprover(n *apitest.Node, provider *mockissuer.Issuer, nam
 	provider.SetPerson(claims, claims)
 
 	nonce := rand.Text()
-	begun := n.Must("auth/oidc/oidc/auth_url", map[string]any{"redirect_uri": callbackURL, "client_nonce": nonce})
+	begun := n.Must("auth/oidc/oidc/auth_url",
+		map[string]any{"role": role, "redirect_uri": callbackURL, "client_nonce": nonce})
 	redirect := provider.Authorize(begun.Text("data", "auth_url"))
 	login := n.Get("auth/oidc/oidc/callback?client_nonce="+nonce+"&"+redirect.RawQuery, "")
 	apitest.WantStatus(h.T, login, http.StatusOK)

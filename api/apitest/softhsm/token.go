@@ -25,6 +25,9 @@ const (
 // Programs are the compiled signet-seal-pkcs11 and the module that injects faults. Subtests can share them.
 type Programs struct{ server, module string }
 
+// Server returns the path of signet-seal-pkcs11.
+func (p Programs) Server() string { return p.server }
+
 // Build compiles the programs, or skips the test if something that they need isn't installed.
 func Build(t testing.TB) Programs {
 	t.Helper()
