@@ -4,7 +4,7 @@ import "time"
 
 // DeviceAdoption describes a key in a device, such as an HSM, that Signet adopted or would adopt.
 type DeviceAdoption struct {
-	// Whether this was a dry run. A dry run stores nothing, so the rest of the response doesn't include the new version.
+	// Whether this was a dry run. A dry run stores nothing, so the rest of the response lacks the new version.
 	DryRun    bool   `json:"dry_run"`
 	Device    string `json:"device"`     // The name of the device in the nodes' configuration.
 	DeviceKey string `json:"device_key"` // The label of the key in the device.
@@ -12,7 +12,7 @@ type DeviceAdoption struct {
 	KID       string `json:"kid"`        // The key ID of the new version.
 	PublicKey string `json:"public_key"` // The public key in PEM.
 	Version   int    `json:"version"`    // The number of the new version.
-	// What the device says about the key, such as whether it was ever extractable. Signet can't verify these attributes.
+	// What the device says about the key, such as whether it was ever extractable. Signet can't verify it.
 	Reported map[string]string `json:"reported,omitempty"`
 }
 

@@ -16,7 +16,8 @@ const recordsLackRoles = "records from before release 0.7.0 name a role only in 
 // warnOfMissingRoles warns if the query uses roles, and may reach back to records that don't name the caller's role.
 func (f *fanout) warnOfMissingRoles(ctx context.Context) {
 	hasRole := func(filter search.Filter) bool { return filter.Role != "" }
-	usesRoles := hasRole(f.filter) || slices.ContainsFunc(f.filter.Exclude, hasRole) || slices.Contains(f.query.By, "role")
+	filtersByRole := hasRole(f.filter) || slices.ContainsFunc(f.filter.Exclude, hasRole)
+	usesRoles := filtersByRole || slices.Contains(f.query.By, "role")
 	if !usesRoles || f.query.Mode == following {
 		return
 	}
