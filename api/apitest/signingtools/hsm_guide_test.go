@@ -82,6 +82,7 @@ func TestHSMGuide(t *testing.T) {
 	g.checkApply()
 	g.checkSalts(module)
 	g.rotateWithApproval()
+	g.createAndCompromiseIssuer()
 }
 
 func (g *hsmGuide) block(words string) string { return guideBlock(g.T, "hsm-keys.md", words) }
@@ -304,6 +305,18 @@ func (g *hsmGuide) rotateWithApproval() {
 	g.keeper.write("rotate.sh", guideBlock(g.T, "hsm-reference.md", "--next-kid"))
 	g.approve(g.keeper.start(waiting, "bash -euo pipefail rotate.sh"))
 	g.wantText(g.keeper.run("signet key read release"), "signet-release-2")
+}
+
+func (g *hsmGuide) createAndCompromiseIssuer() {
+	g.runOnToken("pkcs11-tool --module /usr/lib/softhsm/libsofthsm2.so --token-label signet --login " +
+		"--keypairgen --usage-sign --key-type EC:prime256v1 --label signet-new-1 --id 04")
+
+	const create = "signet issuer create new --issuer https://new.example --device hsm --device-key "
+	g.admin.fails("already adopted", create+"signet-acme-1")
+	g.admin.run(create + "signet-new-1 --dry-run")
+	g.admin.fails("issuer list", "signet issuer read new")
+	g.wantText(g.admin.run(create+"signet-new-1"), "device key signet-new-1")
+	g.wantText(g.admin.run("signet issuer compromise new 1 --yes"), "until you adopt")
 }
 
 func (g *hsmGuide) wantText(output string, texts ...string) {

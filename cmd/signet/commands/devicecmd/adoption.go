@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -75,22 +76,33 @@ func (a *Adoption) Confirm(ctx context.Context, kind, name string) error {
 }
 
 // Explain adds what the server can't say to the error of an adoption.
-func (a *Adoption) Explain(err error) error {
+func (a *Adoption) Explain(ctx context.Context, err error) error {
 	rejection, ok := errors.AsType[*client.Error](err)
 	if !ok {
 		return err
 	}
 
-	// A server before 0.7.0 rejects the new fields of an issuer. For a key, it ignores them and misses the ciphertext.
-	isOldServer := rejection.Code == wire.UnknownField || rejection.Field == "ciphertext"
 	switch {
-	case isOldServer:
+	case rejection.Code == wire.UnknownField, rejection.Status == http.StatusBadRequest && a.clusterIsTooOld(ctx):
 		return cli.WithHints(err, "device keys need Signet 0.7.0 on every node; see the version with: signet status")
 	case rejection.Code == wire.PermissionDenied:
 		hint := fmt.Sprintf("adoption also needs the capability sudo on the path %q", "sys/devices/"+a.Device.Value)
 		return cli.WithHints(err, append(cli.Hints(err), hint)...)
 	}
 	return err
+}
+
+// clusterIsTooOld is needed because a server before 0.7.0 ignores the new fields of a transit key. It then rejects the
+// request for a misleading reason, such as the missing ciphertext.
+func (a *Adoption) clusterIsTooOld(ctx context.Context) bool {
+	const deviceLevel = 12
+
+	api, err := a.env.Connect()
+	if err != nil {
+		return false
+	}
+	health, err := api.Sys().Health(ctx)
+	return err == nil && !health.Sealed && health.FeatureLevel < deviceLevel
 }
 
 // Print prints the response to an adoption. A dry run shows the device key instead of the command's usual table.

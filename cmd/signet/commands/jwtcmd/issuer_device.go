@@ -43,7 +43,7 @@ func (f *importFlags) createWithDeviceKey(
 
 	issuer, err := j.WriteIssuer(ctx, name, req)
 	if err != nil {
-		return f.adoption.Explain(err)
+		return f.adoption.Explain(ctx, err)
 	}
 	return f.adoption.Print(issuer, issuer.Adoption, issuerTable(f.env, issuer))
 }
@@ -58,7 +58,7 @@ func (f *importFlags) rotateToDeviceKey(
 
 	rotation, err := j.RotateWith(ctx, name, req)
 	if err != nil {
-		return f.adoption.Explain(err)
+		return f.adoption.Explain(ctx, err)
 	}
 	return f.adoption.Print(rotation, rotation.Adoption, rotationTable(rotation, time.Now()))
 }

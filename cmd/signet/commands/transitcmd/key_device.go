@@ -48,7 +48,7 @@ func adopt(
 		return cli.WithHints(err, "once the request is approved, run this command again")
 	}
 	if err != nil {
-		return adoption.Explain(err)
+		return adoption.Explain(ctx, err)
 	}
 	return adoption.Print(key, key.Adoption, keyTable(key))
 }
