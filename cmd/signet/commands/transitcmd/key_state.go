@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 )
 
 func newKeyStateCommand(c *cli.Env) *cobra.Command {
@@ -28,6 +29,9 @@ func newKeyStateCommand(c *cli.Env) *cobra.Command {
 If the latest version can't sign, Signet doesn't fall back to an older one.
 Rotate the key to get a new version. If you mark the version in use as
 compromised, the next version replaces it without waiting for the lead time.
+
+For a key in an HSM, a state applies only to Signet. The key remains in the
+device until you delete it with the vendor's tool.
 
 You can't undo retired, compromised, or destroyed. At a terminal, the command
 shows the version's last use and asks you to confirm these states.`,
@@ -48,6 +52,7 @@ shows the version's last use and asks you to confirm these states.`,
 			if effect == "" {
 				return ""
 			}
+			effect += devicecmd.Remains(deviceOfVersion(ctx, t, args[0], int(version)))
 			return effect + currentVersionWarning(ctx, t, args[0], int(version)) +
 				versionsLastUse(ctx, c, cmd, args[0], int(version), int(version))
 		})
@@ -57,7 +62,7 @@ shows the version's last use and asks you to confirm these states.`,
 
 		key, err := t.SetKeyVersionState(ctx, args[0], int(version), args[2], *reason)
 		if cli.CodeOf(err) == wire.BadTransition {
-			return withStateHints(err, args, cmd.Flag("mount").Value.String())
+			return withStateHints(err, args, cmd.Flag("mount").Value.String(), deviceOfKey(ctx, t, args[0]))
 		}
 		if err != nil {
 			return err
@@ -92,14 +97,18 @@ func currentVersionWarning(ctx context.Context, t client.Transit, name string, v
 
 // withStateHints adds suggested commands to the error from changing a key version's state. It
 // builds them from the failed command's arguments.
-func withStateHints(err error, args []string, mount string) error {
+func withStateHints(err error, args []string, mount, device string) error {
 	k := cli.KeyPath{Mount: mount, Name: args[0]}
 	hints := []string{"see the states of its versions with: signet key read " + k.Args()}
 	switch args[2] {
 	case "destroyed":
 		hints = append(hints, "if it is active or suspended, retire it first with: signet key state "+k.Args(args[1], "retired"))
 	case "active", "pending":
-		hints = append(hints, "if no version can sign or encrypt, add one with: signet key rotate "+k.Args())
+		rotate := "signet key rotate " + k.Args()
+		if device != "" {
+			rotate = "signet key import-version " + k.Args("--device "+device, "--device-key LABEL")
+		}
+		hints = append(hints, "if no version can sign or encrypt, add one with: "+rotate)
 	}
 	return cli.WithHints(err, hints...)
 }
