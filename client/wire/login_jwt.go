@@ -43,6 +43,8 @@ type JWKSPair struct {
 	JWKSCAPEM string `json:"jwks_ca_pem,omitzero"`    // PEM CA certificates for the URL, or empty for the system's CAs.
 	// The only `iss` that these keys may sign. Set it in every item, or else set the mount's `bound_issuer`.
 	BoundIssuer string `json:"bound_issuer,omitzero"`
+
+	OmitEmptyCA bool `json:"-"` // Whether the JSON has no `jwks_ca_pem`, instead of an empty one.
 }
 
 // JWTAuthConfigData is the response data for GET auth/:mount/config for the methods jwt and oidc. It never

@@ -212,6 +212,7 @@ func goldenCommands() map[string]Command {
 		"rotate-issuer-device":     rotateIssuerTo(inDevice("acme", 2, "b")),
 		"create-approval-next-kid": askToAdopt("id", "b"),
 
+		"put-jwks-pair-no-ca":    configWithPair(true),
 		"put-external-config":    externalConfig("https://ci.example"),
 		"put-external-role":      externalRole("main", 60),
 		"narrow-external-config": &authstate.PutExternalConfig{Config: externalConfig("b").Config, EndUnproven: true},

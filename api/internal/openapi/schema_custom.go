@@ -47,6 +47,8 @@ func (r *reflector) customSchema(t reflect.Type, dir direction) *schema {
 		return &schema{Type: "object", Values: &schema{}}
 	case jsontext.Value:
 		return &schema{}
+	case wire.JWKSPair:
+		return r.named(t, dir)
 	case wire.KeyVersion:
 		return r.keyVersion("KeyVersion")
 	case wire.KeyVersionSummary:

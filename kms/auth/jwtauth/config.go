@@ -48,7 +48,12 @@ func describeConfig(config *authstate.JWTConfig) *wire.JWTAuthConfigData {
 	}
 	for _, set := range config.JWKS {
 		if config.Pairs {
-			out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{JWKSURL: set.URL, JWKSCAPEM: set.CA, BoundIssuer: set.Issuer})
+			out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{
+				JWKSURL:     set.URL,
+				JWKSCAPEM:   set.CA,
+				BoundIssuer: set.Issuer,
+				OmitEmptyCA: set.CAOmitted,
+			})
 		} else {
 			out.JWKSURL, out.JWKSCAPEM = set.URL, set.CA
 		}
@@ -154,7 +159,10 @@ func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {
 	}
 	for _, pair := range pairs {
 		config.JWKS = append(config.JWKS, authstate.JWKSSource{
-			URL: strings.TrimSpace(pair.JWKSURL), CA: pair.JWKSCAPEM, Issuer: strings.TrimSpace(pair.BoundIssuer),
+			URL:       strings.TrimSpace(pair.JWKSURL),
+			CA:        pair.JWKSCAPEM,
+			CAOmitted: pair.OmitEmptyCA,
+			Issuer:    strings.TrimSpace(pair.BoundIssuer),
 		})
 	}
 	return config

@@ -21,9 +21,14 @@ func (history) Role(r *authstate.ExternalRole) changes.Object {
 }
 
 func (history) Config(config *authstate.ExternalConfig) changes.Object {
+	data := describeConfig(config.JWT)
+	for i := range data.JWKSPairs {
+		data.JWKSPairs[i].OmitEmptyCA = false // leaving out an empty CA isn't a change
+	}
+
 	return changes.Object{
 		Declared: settings.For[wire.JWTAuthConfigRequest](),
-		Data:     describeConfig(config.JWT),
+		Data:     data,
 		More:     map[string]any{"oidc_client_secret": changes.Secret(config.JWT.ClientSecret)},
 	}
 }

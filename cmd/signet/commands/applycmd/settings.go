@@ -173,12 +173,27 @@ func (s settings) differences(other settings) (names []string) {
 	}
 	maps.Copy(both, other)
 	for name := range both {
-		if !bytes.Equal(s[name], other[name]) && (!strings.HasSuffix(name, fromEnvironment) || s[name] == nil || other[name] == nil) {
+		secretInBoth := strings.HasSuffix(name, fromEnvironment) && s[name] != nil && other[name] != nil
+		if !secretInBoth && !bytes.Equal(s.effective(name), other.effective(name)) {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
 	return names
+}
+
+// effective returns a setting in the form in which it is compared. An item of jwks_pairs keeps the difference between
+// an empty and a missing CA, but both mean the same, and an older server always returns an empty one.
+func (s settings) effective(name string) jsontext.Value {
+	var pairs []wire.JWKSPair
+	if name != "jwks_pairs" || json.Unmarshal(s[name], &pairs) != nil {
+		return s[name]
+	}
+
+	for i := range pairs {
+		pairs[i].OmitEmptyCA = false
+	}
+	return encode(pairs)
 }
 
 // pick moves the named settings out of s.
