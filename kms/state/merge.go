@@ -14,8 +14,8 @@ import (
 // credential's revocation or an application's block. Records created after the backup are kept, except credentials. The caller
 // argument is the hash of the requesting token. That token and its ancestors are always kept.
 //
-// The state's index, command number, time and generation do not change. Merge is deterministic and idempotent. DESIGN.md lists
-// the rule for each record type.
+// The state's index, command number, time and generation do not change. Merge is deterministic and idempotent. DESIGN.md gives
+// the reasons for these rules.
 func Merge(s, backup *State, caller []byte) (*State, []clusterstate.Change) {
 	tx := newTxn(s)
 	changes := merge(tx, backup, caller)
