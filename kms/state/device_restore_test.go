@@ -193,3 +193,29 @@ func TestDeviceMoveInTombstonesNamesAVersion(t *testing.T) {
 		t.Errorf("got %v, want ErrInvalid", err)
 	}
 }
+
+func TestDeviceMoveOfAnOutboundIssuer(t *testing.T) {
+	t.Parallel()
+	old := raised(t)
+	old.ok(createOutbound("app", "partner"))
+	before := old.s
+	old.moveIssuer(inDevice("app", 2, "a"))
+
+	m := rebuilt(t, before, old.s)
+	m.merge(before)
+	m.wantDefaultVersion("app", 2)
+	m.ok(rotateIssuerTo(inDevice("app", 2, "a")))
+
+	// The partner has to know a key before it signs, even after a compromise.
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "app", Number: 2})
+	m.ok(rotateIssuerTo(inDevice("app", 3, "b")))
+	m.want("app", "[1:waiting-active 2:compromised 3:pending]")
+
+	// An operator can go back to the software version, but can't add one.
+	moved := old.s
+	old.after(1)
+	old.ok(&issuerstate.ActivateIssuer{Issuer: "app", Number: 1})
+	old.merge(moved)
+	old.wantDefaultVersion("app", 1)
+	old.refused(rotateIssuerTo(version("app", 3)), stateerr.ErrKeyOnDevice)
+}
