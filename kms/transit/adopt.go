@@ -94,6 +94,9 @@ func (d *adoption) dryRun(ctx context.Context, op node.Operation, mount string) 
 		return KeyInfo{}, err
 	}
 
+	if d.first != nil {
+		d.key.NoteActivation(d.version) // so that the new key is described as one that can only sign
+	}
 	out := describeKey(d.call.View.State, d.key, VersionRange{})
 	out.Adoption = DescribeAdoption(d.version, true)
 	return out, nil

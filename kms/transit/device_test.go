@@ -109,6 +109,12 @@ func TestDeviceReleasesExactlyTheApprovedSignatures(t *testing.T) {
 func TestMovedKeyOnlySignsWithItsDeviceVersion(t *testing.T) {
 	n := newDeviceNode(t)
 	n.hsm.Generate("signet-rsa", keystate.RSA2048)
+	dryRun := firstKey("signet-rsa")
+	dryRun.DryRun = wire.BoolOf(true)
+	planned := n.response(n.Transit.ImportKey(t.Context(), n.RootCall("transit/keys/k/import"), n.ref("k"), dryRun))
+	wantEqual(t, "supports_encryption in a dry run", planned.SupportsEncryption, false)
+	wantEqual(t, "supports_decryption in a dry run", planned.SupportsDecryption, false)
+
 	ref := n.Key("k", "rsa-2048")
 	encrypted, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/k"), ref, input("hello"), false)
 	n.Succeeds(err)

@@ -46,7 +46,7 @@ func (k KeyInfo) data() *wire.KeyData {
 		d.LatestVersion = d.DefaultVersion
 	}
 	if k.OnDevice() {
-		hasSoftwareVersions := max(k.MinAvailable, k.MinDecryption) < k.DeviceSince
+		hasSoftwareVersions := k.Latest != 0 && max(k.MinAvailable, k.MinDecryption) < k.DeviceSince
 		d.SupportsEncryption = false
 		d.SupportsDecryption = k.Type.Encrypts() && hasSoftwareVersions
 	}
