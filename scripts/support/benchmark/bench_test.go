@@ -48,6 +48,9 @@ func TestQuickRun(t *testing.T) {
 		want[0] = `\| ES256 sign \| \*\*\d`
 		want = append(want, `\| 80 ms \| until a write succeeds \| \*\*\d`)
 	}
+	if !bytes.Contains(progress.Bytes(), []byte("no device is measured")) {
+		want = append(want, `\| RSA-3072 in the device \| [^|]+\| \*\*\d`)
+	}
 	for _, op := range allOperations() {
 		if op.on[0] == signet {
 			want = append(want, `\| `+regexp.QuoteMeta(op.name)+` \| [^|]+ \| \d`)

@@ -30,15 +30,18 @@ type bench struct {
 	Operations []operationRow
 	Verifiers  []verifierRow
 	Agent      *agentRow
+	Device     *deviceRow
 	Growth     []growthRow
 	Inventory  []inventoryRow
 	Neighbor   []neighborRow
 	Failover   []failoverRow
 
-	dir          string
-	pkcs11Client string
-	binaries     map[kind]string // only those that can be measured
-	servers      []*server       // all that were started
+	dir            string
+	pkcs11Client   string
+	deviceProgram  string
+	deviceBaseline string
+	binaries       map[kind]string // only those that can be measured
+	servers        []*server       // all that were started
 }
 
 // scale is the size of a run.
@@ -63,6 +66,8 @@ func main() {
 	signetBinary := flag.String("signet", "", "the binary to measure")
 	libcryptoBinary := flag.String("libcrypto", "", "its libcrypto build, if any")
 	flag.StringVar(&b.pkcs11Client, "pkcs11-client", "", "the build of cmd/signet-pkcs11/test/bench.c, if any")
+	flag.StringVar(&b.deviceProgram, "device-program", "", "the build of signet-seal-pkcs11, if any")
+	flag.StringVar(&b.deviceBaseline, "device-baseline", "", "the build of direct/direct.c")
 	part := flag.String("part", "", "the only part to measure")
 	update := flag.String("update", "", "the page in which to replace the part's section, instead of printing")
 	records := flag.Int("records", 0, "the number of audit records for the inventory, if not the default")
@@ -143,8 +148,8 @@ func (b *bench) run(only string) error {
 		name    string
 		measure func(context.Context) error
 	}{
-		{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"growth", b.growth},
-		{"inventory", b.inventory}, {"neighbor", b.neighbor}, {"failover", b.failover},
+		{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"device", b.device},
+		{"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor}, {"failover", b.failover},
 	} {
 		if only != "" && only != part.name {
 			continue
