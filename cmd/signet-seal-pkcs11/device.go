@@ -132,7 +132,7 @@ func (d *device) probe(s session) error {
 	}
 
 	// A library can report a session's state from memory, but a search normally reaches the token.
-	_, err = s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_LABEL, "signet probe")
+	_, err = s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_LABEL, "signet-probe")
 	return err
 }
 

@@ -113,7 +113,7 @@ func (a *Adoption) accept(described *device.Key) (*Adopted, error) {
 		Generated:  Generated{Public: checked.Public, KID: cmp.Or(a.KID, checked.KID)},
 		Type:       keyType,
 		Device:     &keystate.Device{Name: a.Device, Key: a.Key, Reported: described.Attributes()},
-		TestDigest: SHA256.Sum([]byte("signet device adoption test\x00" + rand.Text())),
+		TestDigest: SHA256.Sum([]byte("signet device adoption test v1\x00" + rand.Text())),
 
 		Extractable: !described.NeverExtractable || !described.AlwaysSensitive,
 	}, nil

@@ -95,11 +95,3 @@ func (h *Hook) Err() error {
 	h.Before()
 	return h.Context.Err()
 }
-
-// AuthenticateApplication authenticates c with an application's credentials, as the HTTP layer does.
-func (n *Node) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
-	if err := n.AppRole.IdentifyApplication(c, roleID, secretID); err != nil {
-		return err
-	}
-	return n.Core.Reauthenticate(c)
-}

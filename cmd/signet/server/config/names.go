@@ -126,7 +126,7 @@ func insteadOf(block, name string) string {
 			"Signet does not have this feature of Vault" + remove},
 		{".enable_multiseal seal.priority", "you can use up to three seal blocks without this setting" + remove},
 		{".kms_library", "to sign with keys in an HSM, add a device block; see docs/configuration.md#devices"},
-		{"device.lib* device.module device.slot device.token* device.pin*", "pass --module, --token, and --pin-file in command instead"},
+		{"device.lib* device.module device.slot device.token* device.pin*", "pass --module, --token, and --pin-file to signet-seal-pkcs11 in command instead"},
 		{"seal.disabled", "to stop using a seal, see docs/auto-unseal.md"},
 		{"*.tls_skip_verify", "certificates are always verified; configure the CA's certificate file instead"},
 		{"listener.tls_m??_version listener.tls_cipher_suites listener.tls_prefer_*", "the listener offers TLS 1.2 and 1.3 with Go's cipher suites" + remove},
