@@ -143,7 +143,8 @@ func (s *Service) useApproval(c *node.Call, a *gate.Admission, k *keystate.Key, 
 	wanted := approved.wanted
 	request := approved.request
 
-	// A new digest is counted through Raft, so that two nodes can't both use a request's last signature.
+	// A new digest is counted through Raft, so that two nodes can't both use a request's last signature. A digest that
+	// the request lists is counted only so that the request can show as completed.
 	if wanted.Counts(request) {
 		var err error
 		st, err = s.countSignature(*c, wanted)
@@ -152,7 +153,7 @@ func (s *Service) useApproval(c *node.Call, a *gate.Admission, k *keystate.Key, 
 		}
 		request = st.Approvals.ForSignature(wanted, c.Now()) // the state machine may have chosen another request
 	}
-	if !request.Covers(wanted.Digest) {
+	if !request.Covers(wanted.Digest) { // request is nil if it has expired or was withdrawn since the count
 		return errNotApproved(st, wanted)
 	}
 
@@ -172,8 +173,8 @@ func errNotApproved(st *state.State, use *approval.Use) error {
 			"the digest %s or has a signature left; %s", use.Key, use.Version, use.Digest, advice)
 }
 
-// countSignature commits use, and returns the resulting state. It works on a copy of the call, because Confirm must
-// still compare the latest state with the one in which the call checked the key.
+// countSignature commits the Use command, and returns the resulting state. It works on a copy of the call, because
+// Confirm must still compare the latest state with the one in which the call checked the key.
 func (s *Service) countSignature(c node.Call, use *approval.Use) (*state.State, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()

@@ -178,7 +178,7 @@ func (c *Cancel) Apply(tx *Txn) error {
 	return nil
 }
 
-// Use counts a digest toward one of the requester's approved requests, before the digest is signed. It changes
+// Use counts a digest toward one of the requester's approved requests, before the signature is returned. It changes
 // nothing if the digest is already counted. Result: nil.
 type Use struct {
 	Mount     string   `codec:"m"`

@@ -47,7 +47,7 @@ func (t *Table) Requests(mount, key string) []*Request {
 // This is how a key with an approval rule signs only what was approved (invariant 13).
 //
 // It prefers the newest request that lists the digest, then one that has counted it, and then the oldest one with a
-// signature left. In the last case, the caller must commit use before it signs.
+// signature left. In the last case, the caller must commit the Use command before it returns the signature.
 func (t *Table) ForSignature(use *Use, now int64) *Request {
 	rule := t.Rule(use.Mount, use.Key)
 
