@@ -84,7 +84,7 @@ func (r *reflector) keyVersion(name string, without ...string) *schema {
 	fields := settings.Of(t)
 	for i, f := range fields {
 		fields[i].Name = strings.ToLower(wordBoundary.ReplaceAllString(f.Name, "${1}_$2"))
-		fields[i].Omittable = f.Name == "PublicOnly" || f.Name == "JWTKID"
+		fields[i].Omittable = slices.Contains([]string{"PublicOnly", "JWTKID", "Device", "DeviceKey"}, f.Name)
 		if f.Name == "JWTKID" {
 			fields[i].Name = "jwt_kid"
 		}
