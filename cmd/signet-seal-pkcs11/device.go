@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/miekg/pkcs11"
 )
@@ -23,6 +24,8 @@ type device struct {
 	idle   chan pkcs11.SessionHandle // nil until the login has succeeded
 
 	keys sync.Map // label → privateKey, because a search can take as long as a signature
+
+	hadKeys atomic.Bool // whether the token has shown this process a signing key
 }
 
 // load reads the PIN and loads the library. It returns a value that changes whenever the PIN file is saved.
@@ -132,8 +135,17 @@ func (d *device) probe(s session) error {
 	}
 
 	// A library can report a session's state from memory, but a search normally reaches the token.
-	_, err = s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_LABEL, "signet-probe")
-	return err
+	found, err := s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_SIGN, true)
+	switch {
+	case err != nil:
+		return err
+	case len(found) > 0:
+		d.hadKeys.Store(true)
+	case d.hadKeys.Load():
+		// Once SoftHSM has failed to read its directory, it shows an empty token until it is loaded again.
+		return sessionLost.errorf("the token no longer shows any signing keys")
+	}
+	return nil
 }
 
 // close ends the sessions, of which a token may have only a few.

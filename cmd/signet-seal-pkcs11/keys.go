@@ -83,6 +83,7 @@ func (d *device) lookUp(s session, label string) (privateKey, error) {
 		return privateKey{}, keyUnusable.errorf("it requires the PIN for each signature (CKA_ALWAYS_AUTHENTICATE)")
 	}
 
+	d.hadKeys.Store(true)
 	d.keys.Store(label, key)
 	return key, nil
 }

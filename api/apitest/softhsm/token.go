@@ -65,13 +65,14 @@ type Token struct {
 	programs Programs
 	t        testing.TB
 	dir      string
+	storage  string // SoftHSM's own files
 }
 
 // NewToken creates a token without keys, and a file with its PIN.
 func (p Programs) NewToken(t testing.TB) *Token {
 	t.Helper()
-	k := &Token{programs: p, t: t, dir: t.TempDir()}
-	k.write("softhsm2.conf", "directories.tokendir = "+t.TempDir())
+	k := &Token{programs: p, t: t, dir: t.TempDir(), storage: t.TempDir()}
+	k.write("softhsm2.conf", "directories.tokendir = "+k.storage)
 	k.SavePIN(PIN)
 	run(t, "env", k.setting(),
 		"softhsm2-util", "--init-token", "--free", "--label", "signet", "--pin", PIN, "--so-pin", "officer")
@@ -110,6 +111,12 @@ func (k *Token) Generate(label, keyType string, flags ...string) {
 func (k *Token) Delete(label, class string) {
 	k.t.Helper()
 	k.Tool("--delete-object", "--type", class, "--label", label)
+}
+
+// Unmount takes the token's files away until the returned function is called.
+func (k *Token) Unmount() (mount func()) {
+	must(k.t, os.Rename(k.storage, k.path("unmounted")))
+	return func() { must(k.t, os.Rename(k.path("unmounted"), k.storage)) }
 }
 
 // SavePIN replaces the content of the PIN file.

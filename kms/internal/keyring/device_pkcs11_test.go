@@ -23,6 +23,7 @@ func TestPKCS11(t *testing.T) {
 		"unsuitable keys":   testUnsuitableTokenKeys,
 		"attributes":        testTokenAttributes,
 		"moved label":       testMovedTokenLabel,
+		"lost storage":      testLostTokenStorage,
 		"hang":              testHungToken,
 		"vague login error": testVagueLoginError,
 
@@ -147,7 +148,19 @@ func testTokenAttributes(t *testing.T, token *softhsm.Token) {
 	}
 }
 
+func testLostTokenStorage(t *testing.T, token *softhsm.Token) {
+	k := withToken(t, token, time.Minute)
+	v := k.adopted("signet-1")
+
+	mount := token.Unmount()
+	k.await("signing fails", func() bool { return k.trySign(v, Options{}) != nil })
+	mount()
+
+	k.await("the key signs again", func() bool { return k.trySign(v, Options{}) == nil })
+}
+
 func testMovedTokenLabel(t *testing.T, token *softhsm.Token) {
+	token.Generate("signet-2", tokenP256) // a token that loses its last key is loaded again
 	k := withToken(t, token, time.Minute)
 	v := k.adopted("signet-1")
 	failsWith := func(cause device.Cause) func() bool {
