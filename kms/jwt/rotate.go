@@ -99,6 +99,11 @@ func (s *Service) RotateFrom(
 func (s *Service) rotateCommand(
 	ctx context.Context, c *node.Call, a *gate.Admission, iv *IssuerView, req *wire.RotateIssuerRequest,
 ) (*issuerstate.RotateIssuer, error) {
+	if iv.pending != nil && iv.pending.Device != nil {
+		return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; "+
+			"if you cancel the rotation, you can never adopt that version's device key again",
+			iv.Name, iv.pending.Number, iv.whenActive())
+	}
 	if iv.pending != nil {
 		return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; "+
 			"cancel it to start again (signet issuer cancel-rotation %[1]s)",

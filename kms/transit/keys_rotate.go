@@ -83,11 +83,17 @@ func pendingVersion(c *node.Call, k *keystate.Key) *keystate.KeyVersion {
 
 // checkNotPending returns errs.BadTransition if the key's latest version is still pending.
 func checkNotPending(c *node.Call, k *keystate.Key) error {
-	if v := pendingVersion(c, k); v != nil {
-		return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: %s; to cancel the rotation, run %s",
-			k.Name, pendingAdvice(c, k, v), stateCommandLine(c, k, v, keystate.Destroyed))
+	v := pendingVersion(c, k)
+	if v == nil {
+		return nil
 	}
-	return nil
+
+	canceling := "to cancel the rotation, run " + stateCommandLine(c, k, v, keystate.Destroyed)
+	if v.Device != nil {
+		canceling = "if you cancel the rotation, you can never adopt that version's device key again"
+	}
+	return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: %s; %s",
+		k.Name, pendingAdvice(c, k, v), canceling)
 }
 
 // checkRotationAllowed returns errs.RotationNotAllowed for a transit key that was imported without

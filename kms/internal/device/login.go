@@ -79,8 +79,8 @@ func (d *device) logIn(ctx context.Context, conn *connection) *failure {
 }
 
 func pinRejected() *failure {
-	return failuref(WrongPIN, "it rejected the PIN; save the correct PIN in the PIN file, and then send SIGHUP "+
-		"to the node, because a restart doesn't try again")
+	return failuref(WrongPIN, "it rejected the PIN; save the correct PIN in the PIN file, without extra spaces "+
+		"or quotes, and then send SIGHUP to the node, because a restart doesn't try again")
 }
 
 // rejectionFile keeps a restart from trying a rejected PIN again. Nothing in it is derived from the PIN.

@@ -74,16 +74,16 @@ func Sign(s *Set, signing Signing) ([]byte, error) {
 func (s *Set) Describe(ctx context.Context, name, label string) (*Key, error) {
 	d := s.find(name)
 	if d == nil {
-		return nil, errs.Invalid("device", "this node has no device named %s; "+
+		return nil, errs.Invalid("device", "must be a configured device, but this node has no device named %s; "+
 			"run 'signet device status' to list the devices", stateerr.Quote(name))
 	}
 	if label == "" || printable(label, maxLabel) != label {
-		return nil, errs.Invalid("device_key", "device_key must be a label of 1 to %d bytes, "+
+		return nil, errs.Invalid("device_key", "must be a label of 1 to %d bytes, "+
 			"without control characters or surrounding spaces", maxLabel)
 	}
 	if !strings.HasPrefix(label, d.KeyPrefix) {
-		return nil, errs.Invalid("device_key", "the label %s doesn't begin with %q, which is the key_prefix of "+
-			"the device %q", stateerr.Quote(label), d.KeyPrefix, name)
+		return nil, errs.Invalid("device_key", "must be a label that begins with %q, which is the key_prefix of "+
+			"the device %q", d.KeyPrefix, name)
 	}
 	if err := d.acquireSlot(Wait{Canceled: ctx.Done()}); err != nil {
 		return nil, err
@@ -112,11 +112,12 @@ func (d *device) adoptionError(label string, reason *failure) error {
 	case causeSealed:
 		return errs.Sealed
 	case KeyNotFound, KeyAmbiguous:
-		return errs.Invalid("device_key", format, label, d.Name, reason.message)
+		return errs.InField("device_key", errs.Errorf(errs.BadRequest, format, label, d.Name, reason.message))
 	case KeyUnusable, Unsupported, WrongSignature:
 		return errs.InField("device_key", errs.Errorf(errs.KeyRejected, format, label, d.Name, reason.message))
 	}
-	return errs.Errorf(errs.DeviceUnavailable, format, label, d.Name, reason.message)
+	return errs.Errorf(errs.DeviceUnavailable, "can't check the key %q, because the device %q failed (%s): %s",
+		label, d.Name, reason.cause, reason.message)
 }
 
 // perform runs an operation on a key. The caller must have acquired a slot, which perform takes over.
