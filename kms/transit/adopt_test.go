@@ -1,9 +1,6 @@
 package transit_test
 
 import (
-	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/device/devicetest"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/snapshot"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -238,6 +234,46 @@ func TestAdoptionUnderAnApprovalRule(t *testing.T) {
 	wantEqual(t, "next_kid", request.NextKID, kid)
 }
 
+func TestRetriedAdoptionNeedsNeitherTheDeviceNorAnotherApproval(t *testing.T) {
+	n := newDeviceNode(t)
+	ref := n.Key("k", "ecdsa-p256")
+	addApprovalRule(n.Node)
+	n.Grant(`path "transit/*" { capabilities = ["update"] }`)
+
+	const path = "transit/keys/k/import_version"
+	dryRun := nextKey("signet-1")
+	dryRun.DryRun = wire.BoolOf(true)
+	kid := n.response(n.Transit.ImportKeyVersion(t.Context(), n.RootCall(path), ref, dryRun)).Adoption.KID
+	getApproval(n.Node, loginAs(n.Node, "admin"), wire.ApprovalRequest{NextKID: wire.StringOf(kid)})
+
+	for _, fault := range []devicetest.Fault{devicetest.None, devicetest.Down} {
+		n.hsm.SetFault(fault)
+		c := n.RootCall(path)
+		n.Succeeds(c.Idempotent("once"))
+		key := n.response(n.Transit.ImportKeyVersion(t.Context(), c, ref, nextKey("signet-1")))
+
+		wantEqual(t, "the adopted kid", key.Adoption.KID, kid)
+		wantEqual(t, "the adopted version", key.Adoption.Version, 2)
+		wantEqual(t, "the latest version", n.Latest("k").Number, 2)
+	}
+}
+
+func TestPublicOnlyVersionUnderARuleBlocksAdoptionOnceDestroyed(t *testing.T) {
+	n := newDeviceNode(t)
+	public := n.publicPEM(n.hsm.Generate("signet-3", keystate.ECDSAP256).Public())
+	n.Succeeds(n.importKey("k", wire.KeyImportRequest{Type: "ecdsa-p256", PublicKey: public}))
+	n.Succeeds(n.importVersion("k", nextKey("signet-1")))
+	addApprovalRule(n.Node)
+
+	dryRun := firstKey("signet-3")
+	dryRun.DryRun = wire.BoolOf(true)
+	n.Succeeds(n.importKey("other", dryRun))
+
+	n.setState("k", 1, keystate.Retired)
+	n.setState("k", 1, keystate.Destroyed)
+	n.wantError(n.importKey("other", dryRun), errs.BadRequest, "has an approval rule")
+}
+
 func TestOnlyKeysThatFitADeviceAskForANextKID(t *testing.T) {
 	n := newVaultRoad(t)
 	n.Key("k", "ed25519")
@@ -251,18 +287,12 @@ func TestOnlyKeysThatFitADeviceAskForANextKID(t *testing.T) {
 
 func TestLostDeviceKeysAreAdoptedAgain(t *testing.T) {
 	n := newDeviceNode(t)
-	var backup, tombstones bytes.Buffer
-	b, err := n.Snapshot.Backup(t.Context(), n.RootCall("sys/storage/raft/snapshot"))
-	n.Succeeds(err)
-	n.Succeeds(b.Write(&backup))
-
-	n.Succeeds(n.importKey("k", firstKey("signet-1")))
-	n.Succeeds(n.importVersion("k", nextKey("signet-2")))
-	addApprovalRule(n.Node)
-	saved, err := n.Snapshot.Tombstones(t.Context(), n.RootCall("sys/storage/raft/tombstones"))
-	n.Succeeds(err)
-	n.Succeeds(saved.Write(&tombstones))
-	n.recoverFrom(backup.Bytes(), tombstones.Bytes())
+	n.LoseChanges(func() {
+		n.Succeeds(n.importKey("k", firstKey("signet-1")))
+		n.Succeeds(n.importVersion("k", nextKey("signet-2")))
+		addApprovalRule(n.Node)
+	})
+	n.AwaitDevice()
 
 	n.wantError(n.importKey("other", firstKey("signet-2")), errs.BadRequest, "already adopted")
 	c := n.RootCall("transit/keys/k/import")
@@ -276,29 +306,4 @@ func TestLostDeviceKeysAreAdoptedAgain(t *testing.T) {
 	wantError(t, "signing without approval", n.signAs(job, "a"), errs.ApprovalRequired)
 	getApproval(n.Node, job, wire.ApprovalRequest{Signatures: wire.IntOf(1)})
 	n.Succeeds(n.signAs(job, "a"))
-}
-
-// recoverFrom replaces the node's state through disaster recovery.
-func (n deviceNode) recoverFrom(backup, tombstones []byte) {
-	cfg := n.Core.Config
-	cfg.Store.NodeID = n.Core.Store.Identity().NodeID
-	n.Succeeds(n.Close())
-	n.Succeeds(os.RemoveAll(filepath.Join(n.Dir, "raft")))
-
-	r, err := snapshot.NewDisasterRestore(cfg, bytes.NewReader(backup), nil)
-	n.Succeeds(err)
-	defer r.Wipe()
-	_, err = r.ReadTombstones(bytes.NewReader(tombstones))
-	n.Succeeds(err)
-	_, _, err = r.SubmitShare(n.Share)
-	n.Succeeds(err)
-	_, err = r.Prepare(false)
-	n.Succeeds(err)
-	recovered, err := r.Commit()
-	n.Succeeds(err)
-
-	n.Root = recovered.RootToken.Reveal()
-	n.Open()
-	n.Unseal()
-	n.AwaitDevice()
 }
