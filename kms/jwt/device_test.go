@@ -243,6 +243,38 @@ func TestRepeatedWriteOfADeviceIssuer(t *testing.T) {
 	}
 }
 
+func TestRetriedIssuerAdoptionsTakeEffectOnce(t *testing.T) {
+	n := newDeviceNode(t)
+	idempotent := func(path string) *node.Call {
+		c := n.call(path)
+		n.Succeeds(c.Idempotent(path))
+		return c
+	}
+	create := func() wire.IssuerData {
+		req := decoded[wire.IssuerRequest](t, acmeURL, firstKey)
+		out, err := n.JWT.WriteIssuer(t.Context(), idempotent("jwt/issuers/acme"), "acme", req)
+		n.Succeeds(err)
+		return out
+	}
+	rotate := func() wire.RotationData {
+		req := decoded[wire.RotateIssuerRequest](t, secondKey)
+		out, err := n.JWT.RotateIssuer(t.Context(), idempotent("jwt/rotate/acme"), "acme", req)
+		n.Succeeds(err)
+		return out
+	}
+
+	created := create()
+	rotated := rotate()
+	n.hsm.SetFault(devicetest.Down)
+
+	retried := create()
+	n.want("adoption of the retried creation", retried.Adoption, created.Adoption)
+	n.want("device of the retried creation", retried.Device, "hsm")
+	n.want("first version of the retried creation", retried.Versions[0], created.Versions[0])
+	n.want("adoption of the retried rotation", rotate().Adoption, rotated.Adoption)
+	n.want("latest version", n.Latest("acme").Number, uint32(2))
+}
+
 func TestMovingAnIssuerToADevice(t *testing.T) {
 	n := newDeviceNode(t)
 	n.create(monthly)
