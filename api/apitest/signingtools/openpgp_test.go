@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
+	"github.com/signet-kms/signet/api/apitest/softhsm"
 )
 
 // newOpenPGPHost returns a host that has signet-gpg and a file named Release.
@@ -64,6 +65,28 @@ func TestGPGSignsThroughTheAgent(t *testing.T) {
 
 	h.run("signet pgp revoke k 2")
 	build.fails("revoked", sign)
+}
+
+func TestOpenPGPWithDeviceKeys(t *testing.T) {
+	apitest.Needs(t, "gpgv")
+	t.Parallel()
+	token := softhsm.Build(t).NewToken(t)
+	token.Generate("signet-ecdsa-p256", "EC:prime256v1")
+	token.Generate("signet-rsa-2048", "RSA:2048")
+	h := newOpenPGPHost(t, apitest.New(t, apitest.Settings(token.Block())))
+
+	for _, key := range []string{"ecdsa-p256", "rsa-2048"} {
+		h.with("K=" + key).run(`signet key import "$K" --type "$K" --device hsm --device-key "signet-$K"
+signet pgp create "$K" --user-id Acme
+signet pgp export "$K" --binary --out "$K.gpg"
+signet pgp sign "$K" Release | gpgv --keyring "./$K.gpg" - Release
+signet-gpg -u "$K" --clearsign < Release | gpgv --keyring "./$K.gpg"`)
+	}
+
+	// A certificate can be revoked while the device is failing.
+	token.Inject("fail")
+	h.run("signet pgp revoke ecdsa-p256 1")
+	h.fails("revoked", "signet pgp sign ecdsa-p256 Release")
 }
 
 func TestOpenPGPWithApproval(t *testing.T) {
