@@ -173,4 +173,32 @@ func (m *releaseManifest) checkApprovals(t *testing.T, archive string) {
 	apitest.WantError(t, sign("listed"), 403, "approval_required")
 	apitest.WantStatus(t, n.Post(key+"/approvals/"+a.Pending+"/approve", a.Approver, nil), 200)
 	apitest.WantStatus(t, sign("listed"), 200)
+
+	if a.Adoption == "" {
+		return
+	}
+	r := apitest.WantStatus(t, n.Get("transit/keys/hsm-approved/approvals/"+a.Adoption, n.Root()), 200)
+	if r.Text("data", "state") != "applied" {
+		t.Errorf("the approval of the adoption isn't applied: %s", r)
+	}
+	if r.Text("data", "next_kid") == "" {
+		t.Errorf("the approval of the adoption lost its kid: %s", r)
+	}
+}
+
+// checkLevel12Settings checks what a replayed read can't show: that an omitted CA stays omitted, and that a JSON policy
+// with a leading comment still grants access.
+func (m *releaseManifest) checkLevel12Settings(t *testing.T, n *apitest.Node) {
+	t.Helper()
+	const config = "auth/pairs/config"
+	if !slices.ContainsFunc(m.Answers, func(a recordedExchange) bool { return a.Path == config }) {
+		return // the release is older than 0.7.0
+	}
+
+	pairs := n.Get(config, n.Root()).At("data", "jwks_pairs").([]any)
+	if _, hasCA := pairs[0].(object)["jwks_ca_pem"]; hasCA {
+		t.Errorf("the first JWKS pair gained a CA field: %v", pairs)
+	}
+
+	apitest.WantStatus(t, n.Get("transit/keys/moved", n.NewToken("commented")), 200)
 }

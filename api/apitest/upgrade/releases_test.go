@@ -91,6 +91,7 @@ type releaseManifest struct {
 		Approver string `json:"approver"`
 		Approved string `json:"approved"`
 		Pending  string `json:"pending"`
+		Adoption string `json:"adoption"`
 	} `json:"approvals"`
 }
 
@@ -129,6 +130,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			apitest.WantStatus(t, n.Get("transit/keys/ecdsa-p256", n.Root()), 503)
 			n.Unseal()
 			m.replayAll(t, n)
+			m.checkLevel12Settings(t, n)
 			m.tokens(t, n)
 			m.issuance(t, n)
 			// A single node moves to the current feature level, so newer features work.

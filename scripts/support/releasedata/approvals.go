@@ -11,10 +11,10 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// approvals stores an approval rule, an approved request that is partly used, and a pending request.
+// approvals stores an approval rule, an approved request that is partly used, and a pending request. From feature
+// level 12, it also moves a second key to the device with an approval.
 func (d *server) approvals() (err error) {
 	level12, err := d.hasLevel(12)
-	type object = map[string]any
 	const key = "transit/keys/approved"
 	root, a := d.m.RootToken, &approvals{}
 	post := func(token, path string, body object) (r *reply) {
@@ -29,7 +29,7 @@ func (d *server) approvals() (err error) {
 	login := func(name string) string {
 		return post(root, "auth/people/login", object{"role": "staff", "jwt": jwtFor(name)}).body.Auth.ClientToken
 	}
-	ask := func(field string, value any) string {
+	ask := func(key, field string, value any) string {
 		var request wire.Approval
 		r := post(a.Job, key+"/approvals", object{"reason": "a release", field: value})
 		err = cmp.Or(err, json.Unmarshal(r.body.Data, &request))
@@ -53,12 +53,32 @@ func (d *server) approvals() (err error) {
 	a.Job = login("job")
 
 	if level12 { // from this level on, signing a listed digest completes its request
-		completed := ask("digests", fmt.Sprintf("%x", sha256.Sum256([]byte("completed"))))
+		completed := ask(key, "digests", fmt.Sprintf("%x", sha256.Sum256([]byte("completed"))))
 		post(a.Approver, key+"/approvals/"+completed+"/approve", object{})
 		post(a.Job, "transit/sign/approved", object{"input": b64("completed")})
 	}
 
-	a.Approved, a.Pending = ask("signatures", 2), ask("digests", fmt.Sprintf("%x", sha256.Sum256([]byte("listed"))))
+	if level12 {
+		const moved = "transit/keys/hsm-approved"
+		post(root, moved, object{"type": "ecdsa-p256"})
+		post(root, moved+"/approval-rule", rule)
+
+		var preview struct {
+			Adoption wire.DeviceAdoption `json:"adoption"`
+		}
+		dryRun := inDevice("signet-approved")
+		dryRun["dry_run"] = true
+		r := post(root, moved+"/import_version", dryRun)
+		err = cmp.Or(err, json.Unmarshal(r.body.Data, &preview))
+
+		a.Adoption = ask(moved, "next_kid", preview.Adoption.KID)
+		post(a.Approver, moved+"/approvals/"+a.Adoption+"/approve", object{})
+		post(root, moved+"/import_version", inDevice("signet-approved"))
+		d.readLater(moved, moved+"/approval-rule")
+	}
+
+	a.Approved = ask(key, "signatures", 2)
+	a.Pending = ask(key, "digests", fmt.Sprintf("%x", sha256.Sum256([]byte("listed"))))
 	post(a.Approver, key+"/approvals/"+a.Approved+"/approve", object{"comment": "checked"})
 	post(a.Job, "transit/sign/approved", object{"input": b64("first")})
 	d.m.Approvals = a

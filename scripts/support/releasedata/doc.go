@@ -13,6 +13,9 @@
 // Each data directory is archived exactly as the release wrote it, except that free pages of the
 // raft log are zeroed. Zeroing makes the archive ten times smaller.
 //
+// From feature level 12, it needs SoftHSM, and signet-seal-pkcs11 in the same directory as BINARY. The token isn't
+// archived, so the manifest has the responses of a node without the device.
+//
 // Lost keys are missing, because only an offline rebuild stores them. kms/state/testdata/lost has those.
 //
 // Start with main.go, then scenario.go.

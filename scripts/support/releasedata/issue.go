@@ -123,13 +123,15 @@ func (d *server) issue(issuer, subject string) (*issued, error) {
 	return &d.m.Issued[len(d.m.Issued)-1], nil
 }
 
-// rotateIssuer rotates an issuer, waits for the new version to become active, and issues a token.
-func (d *server) rotateIssuer() error {
-	if _, err := d.must(http.MethodPost, "jwt/rotate/acme", nil); err != nil {
+func (d *server) rotateIssuer() error { return d.rotateAndIssue("acme", nil) }
+
+// rotateAndIssue rotates an issuer, waits for the new version to become active, and issues a token.
+func (d *server) rotateAndIssue(issuer string, body any) error {
+	if _, err := d.must(http.MethodPost, "jwt/rotate/"+issuer, body); err != nil {
 		return err
 	}
 	for range 100 {
-		r, err := d.must(http.MethodGet, "jwt/issuers/acme", nil)
+		r, err := d.must(http.MethodGet, "jwt/issuers/"+issuer, nil)
 		if err != nil {
 			return err
 		}
@@ -140,7 +142,7 @@ func (d *server) rotateIssuer() error {
 			return err
 		}
 		if data.Active == 2 {
-			_, err := d.issue("acme", "bob")
+			_, err := d.issue(issuer, "bob")
 			return err
 		}
 		time.Sleep(100 * time.Millisecond)

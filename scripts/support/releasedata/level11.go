@@ -15,7 +15,6 @@ func (d *server) level11() error {
 	if supported, err := d.hasLevel(11); !supported {
 		return err
 	}
-	type object = map[string]any
 	metadata := object{"team": "shop"}
 	for _, w := range []struct {
 		path string

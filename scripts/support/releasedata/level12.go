@@ -6,13 +6,16 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
-	"net/http"
 
 	"github.com/signet-kms/signet/client"
 )
 
-// level12 stores the fields that feature level 12 added to keys. It does nothing if the server's release is older.
-// The level's other fields are in approvals.
+const commentedPolicy = `# A JSON policy may begin with a comment.
+{"path": {"transit/keys/moved": {"capabilities": ["read"]}}}
+`
+
+// level12 stores what feature level 12 added to software keys, auth methods, and policies. It does nothing if the
+// server's release is older. The level's other formats are in devices and approvals.
 func (d *server) level12() error {
 	if supported, err := d.hasLevel(12); !supported {
 		return err
@@ -25,33 +28,44 @@ func (d *server) level12() error {
 	}
 	publicPEM := string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))
 
-	wrappingKey, err := d.api.WrappingKey(context.Background())
-	if err != nil {
-		return err
-	}
-	secret, err := client.WrapKey(wrappingKey, []byte(rand.Text()+rand.Text()))
-	if err != nil {
-		return err
-	}
-	ciphertext, err := secret.Ciphertext.Value()
+	secret, err := d.wrapKey([]byte(rand.Text() + rand.Text()))
 	if err != nil {
 		return err
 	}
 
-	type object = map[string]any
-	for _, write := range []struct {
-		path string
-		body object
-	}{
+	// Without the CA, the server can't fetch these keys. For a mount's first settings, that is only a warning.
+	provider, _, err := d.proxyOverTLS()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = provider.Close() }()
+	issuers := "https://" + provider.Addr().String() + "/issuers/"
+	pairs := []object{
+		{"jwks_url": issuers + "acme/jwks.json"},
+		{"jwks_url": issuers + "openid/jwks.json", "jwks_ca_pem": ""},
+	}
+
+	d.readLater("transit/keys/moved", "transit/keys/moved-secret", "auth/pairs/config", "sys/policies/acl/commented")
+	return d.post([]write{
 		{"transit/keys/moved/import", object{"type": "ed25519", "public_key": publicPEM, "jwt_kid": "2024-01"}},
 		{"transit/keys/moved/config", object{"latest_is_signing": true}},
-		{"transit/keys/moved-secret/import", object{"type": "hmac", "ciphertext": ciphertext}},
-	} {
-		if _, err := d.must(http.MethodPost, write.path, write.body); err != nil {
-			return err
-		}
+		{"transit/keys/moved-secret/import", object{"type": "hmac", "ciphertext": secret}},
+		{"sys/auth/pairs", object{"type": "jwt"}},
+		{"auth/pairs/config", object{"bound_issuer": "https://ci.example", "jwks_pairs": pairs}},
+		{"sys/policies/acl/commented", object{"policy": commentedPolicy}},
+	}...)
+}
+
+// wrapKey encrypts key material for an import.
+func (d *server) wrapKey(material []byte) ([]byte, error) {
+	wrappingKey, err := d.api.WrappingKey(context.Background())
+	if err != nil {
+		return nil, err
 	}
 
-	d.readLater("transit/keys/moved", "transit/keys/moved-secret")
-	return nil
+	wrapped, err := client.WrapKey(wrappingKey, material)
+	if err != nil {
+		return nil, err
+	}
+	return wrapped.Ciphertext.Value()
 }

@@ -11,7 +11,6 @@ import (
 // externalLogins sets up the methods jwt, kubernetes and cert, and logs in with a JWT that lasts for
 // decades. It does nothing if the server's release lacks them.
 func (d *server) externalLogins() error {
-	type object = map[string]any
 	if r, err := d.send(http.MethodPost, "sys/auth/jobs", object{"type": "jwt"}); err != nil || r.unsupported() {
 		return err
 	}

@@ -44,6 +44,9 @@ type approvals struct {
 	Approver string `json:"approver"` // the approver's token
 	Approved string `json:"approved"` // the ID of a request for two signatures, one of which was used for "first"
 	Pending  string `json:"pending"`  // the ID of a request for the digest of "listed"
+
+	// From feature level 12, the ID of the applied request that moved the key "hsm-approved" to a device.
+	Adoption string `json:"adoption,omitempty"`
 }
 
 // proofs describes the current tree of the audit log, some time before the server's last exit.

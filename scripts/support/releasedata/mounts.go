@@ -14,7 +14,6 @@ import (
 // mounts creates, moves and deletes mounts, and fills one with the kinds of key that came with them. It
 // does nothing if the server's release has fixed mounts.
 func (d *server) mounts() error {
-	type object = map[string]any
 	transit := object{"type": "transit", "description": "a fixture", "options": object{"a": "b"}}
 	if r, err := d.send(http.MethodPost, "sys/mounts/first", transit); err != nil || r.unsupported() {
 		return err

@@ -79,6 +79,11 @@ func (d *server) queueRequest(path string, body map[string]any) {
 	d.m.Answers = append(d.m.Answers, answer{Method: http.MethodPost, Path: path, Body: body})
 }
 
+// queueFailure is like queueRequest, for a request that must fail with the given error code.
+func (d *server) queueFailure(path string, body object, code string) {
+	d.m.Answers = append(d.m.Answers, answer{Method: http.MethodPost, Path: path, Body: body, Code: code})
+}
+
 // recordResponses records all responses that later releases must reproduce.
 func (d *server) recordResponses() error {
 	kept := d.m.Answers
@@ -86,6 +91,9 @@ func (d *server) recordResponses() error {
 	for _, a := range kept {
 		if err := d.recordResponse(a.Method, a.Path, a.Body); err != nil {
 			return err
+		}
+		if got := d.m.Answers[len(d.m.Answers)-1]; a.Code != "" && got.Code != a.Code {
+			return fmt.Errorf("%s %s: status %d %s, want %s", a.Method, a.Path, got.Status, got.Code, a.Code)
 		}
 	}
 	paths := []string{"sys/policies/acl?list=true", "sys/policies/acl/signer", "sys/policies/acl/reader", "sys/policies/acl/nobody", "sys/policies/acl/late", "transit/keys?list=true"}

@@ -30,7 +30,8 @@ func (d *server) runScenario(v variant) error {
 		steps = append(steps, d.fill, d.moveAudit)
 	}
 	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.shares, d.mounts, d.externalLogins, d.tokenKinds)
-	steps = append(steps, d.level12, d.rotateAudit, d.level11, d.restartStep(killed), d.rotations, d.destroy)
+	steps = append(steps, d.level12, d.devices, d.rotateAudit, d.level11, d.detachDevice)
+	steps = append(steps, d.restartStep(killed), d.rotations, d.destroy)
 	if v.snapshot {
 		steps = append(steps, d.awaitSnapshot, d.rekey, d.restartStep(killed), d.writeAfterSnapshot)
 	}

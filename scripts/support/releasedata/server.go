@@ -19,13 +19,18 @@ type server struct {
 	m           *manifest
 	reads       []string // paths to read at the end of the scenario
 	settings    string   // further lines of the configuration
+	device      string   // the configuration's device block, if any
 	process     *daemon.Process
 	api         *daemon.Client
 	log         daemon.Log // combined output of every run of the server
 }
 
 func (d *server) start() error {
-	config, err := daemon.Config{DataDir: filepath.Join(d.dir, "data"), AuditDir: filepath.Join(d.dir, "audit"), ExtraHCL: d.settings}.Write(d.dir)
+	config, err := daemon.Config{
+		DataDir:  filepath.Join(d.dir, "data"),
+		AuditDir: filepath.Join(d.dir, "audit"),
+		ExtraHCL: d.settings + d.device,
+	}.Write(d.dir)
 	if err != nil {
 		return err
 	}
@@ -105,6 +110,24 @@ func (d *server) must(method, path string, body any) (*reply, error) {
 		err = fmt.Errorf("%s %s: status %d: %s", method, path, r.status, strings.Join(r.body.Errors, "; "))
 	}
 	return r, err
+}
+
+type object = map[string]any
+
+// write is a POST request.
+type write struct {
+	path string
+	body object
+}
+
+// post sends writes in order, and stops at the first one that fails.
+func (d *server) post(writes ...write) error {
+	for _, w := range writes {
+		if _, err := d.must(http.MethodPost, w.path, w.body); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // postWith sends a POST that has only these headers and no body. It decodes a successful response into

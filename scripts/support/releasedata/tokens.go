@@ -6,6 +6,8 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -16,7 +18,6 @@ import (
 // tokenKinds stores what feature level 10 added: a key's labels, an outbound and a foreign issuer, a change of
 // algorithm, an opaque token, a client with DPoP and a login with a sid. It does nothing if the server's release lacks them.
 func (d *server) tokenKinds() error {
-	type object = map[string]any
 	if r, err := d.send(http.MethodGet, "jwt/foreign/corp", nil); err != nil || r.body.Code == "unsupported_path" {
 		return err
 	}
@@ -84,8 +85,10 @@ func (d *server) proxyOverTLS() (net.Listener, string, error) {
 		return nil, "", err
 	}
 	node, _ := url.Parse(d.process.URL)
-	go func() {
-		_ = http.Serve(l, &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(node) }})
-	}()
+	proxy := &http.Server{
+		Handler:  &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(node) }},
+		ErrorLog: log.New(io.Discard, "", 0), // level12 expects its handshakes to fail
+	}
+	go func() { _ = proxy.Serve(l) }()
 	return l, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), nil
 }

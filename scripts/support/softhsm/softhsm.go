@@ -3,6 +3,7 @@
 package softhsm
 
 import (
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -47,6 +48,17 @@ func Create(dir, program string) (config string, err error) {
 func Generate(label, keyType string) error {
 	return run("pkcs11-tool", "--module", Module, "--token-label", "signet", "--pin", PIN,
 		"--keypairgen", "--key-type", keyType, "--label", label, "--id", fmt.Sprintf("%x", label))
+}
+
+// Import copies a private key and its public key into the token. It leaves a PEM file of the key in dir.
+func Import(dir, label string, pkcs8 []byte) error {
+	file := filepath.Join(dir, label+".pem")
+	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}), 0o600); err != nil {
+		return err
+	}
+
+	return run("softhsm2-util", "--import", file, "--token", "signet", "--pin", PIN,
+		"--label", label, "--id", fmt.Sprintf("%x", label))
 }
 
 func run(program string, args ...string) error {
