@@ -95,7 +95,7 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 // A cluster is upgraded from 0.4.0 node by node, under load. Every write that both
 // releases support must succeed, even if the node that receives it and the leader run different
 // releases. All nodes must keep identical state.
-func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
+func TestRollingUpgradeFromRelease04(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(fixture.ReleasedAtLevel1.Path(t)))
 	load := fixture.NewSDKLoad(t, c, 1)
