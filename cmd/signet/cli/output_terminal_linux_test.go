@@ -71,7 +71,11 @@ func TestTerminalTextHasNoStaleEntry(t *testing.T) {
 	}
 	for _, texts := range terminalText {
 		for old := range texts {
-			if !strings.Contains(source.String(), strconv.Quote(strings.TrimPrefix(old, " "))) {
+			literal := strconv.Quote(strings.TrimPrefix(old, " "))
+			printed := strings.Contains(source.String(), literal)
+			// A report's headings are its CSV columns in capitals.
+			isColumn := strings.Contains(old, "_") && strings.Contains(source.String(), strings.ToLower(literal))
+			if !printed && !isColumn {
 				t.Errorf("no command prints %q anymore: remove it from terminalText", old)
 			}
 		}
