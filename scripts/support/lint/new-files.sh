@@ -12,7 +12,10 @@ need_history() {
 
 # new_files PATHSPEC... lists the new files below the working directory, including those that aren't committed yet.
 new_files() {
-	git -c core.quotePath=false diff --relative --name-only --find-renames --diff-filter=A "$baseline" -- "$@"
+	# The diff covers the whole repository, because a file may have been moved here from another directory.
+	git -c core.quotePath=false diff --name-only --find-renames --diff-filter=A "$baseline" -- |
+		sed -n "s|^$(git rev-parse --show-prefix)||p" |
+		{ grep -xFf <(git -c core.quotePath=false ls-files -- "$@") || true; }
 	git -c core.quotePath=false ls-files --others --exclude-standard -- "$@"
 }
 
