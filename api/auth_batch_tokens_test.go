@@ -363,8 +363,9 @@ func TestBatchTokensAreCountedSeparately(t *testing.T) {
 	root.As(b).Get("auth/token/lookup-self").WantOK()
 }
 
-func TestRekeyAndRestoreEndBatchTokens(t *testing.T) {
-	t.Parallel()
+// startWithOneShare starts an unsealed node, and also returns the share that a rekey needs.
+func startWithOneShare(t *testing.T) (*resttest.Client, string) {
+	t.Helper()
 	node := resttest.StartUninitialized(t)
 	made := resttest.Decode[wire.InitResponse](node.Put("sys/init", `{"secret_shares":1,"secret_threshold":1}`))
 	root := node.As(made.RootToken.Reveal())
@@ -372,6 +373,12 @@ func TestRekeyAndRestoreEndBatchTokens(t *testing.T) {
 	root.Anonymous().Put("sys/unseal", fmt.Sprintf(`{"key":%q}`, share)).
 		WantStatus(200).
 		WantBodyContains(`"sealed":false`)
+	return root, share
+}
+
+func TestRekeyAndRestoreEndBatchTokens(t *testing.T) {
+	t.Parallel()
+	root, share := startWithOneShare(t)
 
 	root.Post("sys/policies/acl/p", fields{"policy": `path "sys/*" { capabilities = ["update", "sudo"] }`}).WantOK()
 
@@ -401,13 +408,7 @@ func TestBatchTokenObeysALimitSetMeanwhile(t *testing.T) {
 
 func TestRekeyEndsBatchTokenInFlight(t *testing.T) {
 	t.Parallel()
-	node := resttest.StartUninitialized(t)
-	made := resttest.Decode[wire.InitResponse](node.Put("sys/init", `{"secret_shares":1,"secret_threshold":1}`))
-	root := node.As(made.RootToken.Reveal())
-	share := made.Keys[0].Reveal()
-	root.Anonymous().Put("sys/unseal", fmt.Sprintf(`{"key":%q}`, share)).
-		WantStatus(200).
-		WantBodyContains(`"sealed":false`)
+	root, share := startWithOneShare(t)
 
 	root.RecordAudit()
 	token := root.CreateToken(batchFields(nil))

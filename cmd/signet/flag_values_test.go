@@ -90,8 +90,17 @@ func TestAmbiguousFlagValues(t *testing.T) {
 		{"key read --public -- false", 0, "public", "true", ""},
 	} {
 		cmd, code, said := parseFlags(strings.Fields(c.line)...)
-		if value := cmd.Flag(c.flag).Value.String(); code != c.code || value != c.value || !strings.Contains(said, c.said) || c.said == "" && said != "" {
-			t.Errorf("%s: exit %d, value %s, %q", c.line, code, value, said)
+		if code != c.code {
+			t.Errorf("%s: got the exit code %d, want %d", c.line, code, c.code)
+		}
+		if value := cmd.Flag(c.flag).Value.String(); value != c.value {
+			t.Errorf("%s: got the value %s, want %s", c.line, value, c.value)
+		}
+		if !strings.Contains(said, c.said) {
+			t.Errorf("%s: got the message %q, want %q", c.line, said, c.said)
+		}
+		if c.said == "" && said != "" {
+			t.Errorf("%s: got the message %q, want none", c.line, said)
 		}
 	}
 }

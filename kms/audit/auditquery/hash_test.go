@@ -77,8 +77,16 @@ func TestClaimsWithoutHashesWarn(t *testing.T) {
 	for claim, want := range map[string]string{"sub": `"open"`, "jti": "search by", "client_id": "search by", "aud": ""} {
 		c := n.RootCall("sys/audit-hash")
 		_, err := n.AuditQuery.Hash(t.Context(), c, wire.AuditHashRequest{Key: "acme", Claim: claim, Input: wire.BytesOf([]byte("x"))})
-		if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%s: %q, %v", claim, got, err)
+		if err != nil {
+			t.Fatalf("%s: %v", claim, err)
+		}
+
+		got := strings.Join(c.Warned(errs.Normal), "\n")
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got the warnings %q, want %q", claim, got, want)
+		}
+		if want == "" && got != "" {
+			t.Errorf("%s: got the warnings %q, want none", claim, got)
 		}
 	}
 }

@@ -86,8 +86,17 @@ func TestFiltersTakeTheNamesThatPeopleKnow(t *testing.T) {
 		call := n.RootCall("sys/audit/count")
 		out, err := n.AuditQuery.Count(t.Context(), call, c.query)
 		warnings := strings.Join(call.Warned(errs.Normal), "\n")
-		if err != nil || out.Total.Requests != c.requests || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" {
-			t.Errorf("%s: %d requests, %q, %v", c.query, out.Total.Requests, warnings, err)
+		if err != nil {
+			t.Fatalf("%s: %v", c.query, err)
+		}
+		if out.Total.Requests != c.requests {
+			t.Errorf("%s: got %d requests, want %d", c.query, out.Total.Requests, c.requests)
+		}
+		if !strings.Contains(warnings, c.warning) {
+			t.Errorf("%s: got the warnings %q, want %q", c.query, warnings, c.warning)
+		}
+		if c.warning == "" && warnings != "" {
+			t.Errorf("%s: got the warnings %q, want none", c.query, warnings)
 		}
 	}
 }

@@ -84,7 +84,14 @@ func (f fixture) wantRenewal(text, token string, chain []*x509.Certificate) {
 	c := f.Call(token, "POST", "auth/token/renew-self")
 	c.Certificates = chain
 	_, err := f.Auth.RenewToken(f.T.Context(), c, auth.TokenRef{Self: true}, 0)
-	if (err == nil) != (text == "") || err != nil && (!errors.Is(err, errs.TokenNotRenewable) || !strings.Contains(err.Error(), text)) {
-		f.T.Errorf("renewal: %v; want %q", err, text)
+	switch {
+	case text == "":
+		if err != nil {
+			f.T.Errorf("renewal: got %v, want no error", err)
+		}
+	case !errors.Is(err, errs.TokenNotRenewable):
+		f.T.Errorf("renewal: got %v, want %v", err, errs.TokenNotRenewable)
+	case !strings.Contains(err.Error(), text):
+		f.T.Errorf("renewal: got %q, want %q", err, text)
 	}
 }

@@ -39,8 +39,17 @@ func TestRoleIsRefusedOrWarnedOf(t *testing.T) {
 		body := object{"certificate": f.ca.PEM()}
 		body[c.field] = c.value
 		call, err := f.writeRole("web", body)
-		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "c2VjcmV0")) {
-			t.Errorf("%s: %v, want %q", c.field, err, c.refusal)
+		switch {
+		case c.refusal == "":
+			if err != nil {
+				t.Errorf("%s: got %v, want no error", c.field, err)
+			}
+		case !errors.Is(err, errs.BadRequest):
+			t.Errorf("%s: got %v, want %v", c.field, err, errs.BadRequest)
+		case !strings.Contains(err.Error(), c.refusal):
+			t.Errorf("%s: got %q, want %q", c.field, err, c.refusal)
+		case strings.Contains(err.Error(), "c2VjcmV0"):
+			t.Errorf("%s: the error quotes the secret: %v", c.field, err)
 		}
 		if got := strings.Join(call.Warned(), "; "); !strings.Contains(got, c.warning) {
 			t.Errorf("%s: warnings %q, want %q", c.field, got, c.warning)

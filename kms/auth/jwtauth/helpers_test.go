@@ -104,7 +104,14 @@ func (m *method) want(what string, o outcome, cause, told string) {
 	switch got := o.call.RefusalFields; {
 	case cause == "" && (o.err != nil || !m.Authenticates(o.token)):
 		m.T.Errorf("%s: refused: %v: %v", what, o.err, got)
-	case cause != "" && (!errors.Is(o.err, errs.LoginRefused) || o.token != "" || got["cause"] != cause || !strings.Contains(o.err.Error(), told)):
-		m.T.Errorf("%s: got %v, %v; want the cause %s and the text %q", what, o.err, got, cause, told)
+	case cause == "":
+	case !errors.Is(o.err, errs.LoginRefused):
+		m.T.Errorf("%s: got %v, want %v", what, o.err, errs.LoginRefused)
+	case o.token != "":
+		m.T.Errorf("%s: a rejected login returned a token", what)
+	case got["cause"] != cause:
+		m.T.Errorf("%s: got the cause %q, want %q", what, got["cause"], cause)
+	case !strings.Contains(o.err.Error(), told):
+		m.T.Errorf("%s: got %q, want %q", what, o.err, told)
 	}
 }

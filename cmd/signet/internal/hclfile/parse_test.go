@@ -196,7 +196,14 @@ func TestLimits(t *testing.T) {
 	} {
 		lines, _, err := readParts("b \"1\" {}\nb \"2\" { a = " + tt.value + " }\n")
 		got := fmt.Sprint(lines, err)
-		if limited := strings.Contains(got, "2: "+LimitSummary) || err != nil && err[0].Subject.Start.Line == 2; limited != (tt.want != "") || !strings.Contains(got, tt.want) {
+
+		blockFailed := strings.Contains(got, "2: "+LimitSummary)
+		fileFailed := err != nil && err[0].Subject.Start.Line == 2
+		limited := blockFailed || fileFailed
+		if wantLimited := tt.want != ""; limited != wantLimited {
+			t.Errorf("%.80s\nrejected at line 2: got %v, want %v", tt.value, limited, wantLimited)
+		}
+		if !strings.Contains(got, tt.want) {
 			t.Errorf("%.80s\ngot %.300s, want %q", tt.value, got, tt.want)
 		}
 	}

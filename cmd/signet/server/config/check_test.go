@@ -93,8 +93,14 @@ func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 		`audit {;sink "loki" { url = "https://127.0.0.1:1/otlp/v1/logs" };}`: ":2: url: Loki's OpenTelemetry endpoint",
 	} {
 		warnings, refusals := check(t, t.TempDir(), text)
-		if !strings.Contains(warnings, want) || (warnings == "") != (want == "") || refusals != "" && !strings.Contains(refusals, "not a member") {
-			t.Errorf("%s: %s%s, want a warning with %q", text, warnings, refusals, want)
+		if !strings.Contains(warnings, want) {
+			t.Errorf("%s: got the warnings %q, want %q", text, warnings, want)
+		}
+		if want == "" && warnings != "" {
+			t.Errorf("%s: got the warnings %q, want none", text, warnings)
+		}
+		if refusals != "" && !strings.Contains(refusals, "not a member") {
+			t.Errorf("%s: unexpected errors: %s", text, refusals)
 		}
 	}
 }
