@@ -62,7 +62,7 @@ shows the version's last use and asks you to confirm these states.`,
 
 		key, err := t.SetKeyVersionState(ctx, args[0], int(version), args[2], *reason)
 		if cli.CodeOf(err) == wire.BadTransition {
-			return withStateHints(err, args, cmd.Flag("mount").Value.String(), deviceOfKey(ctx, t, args[0]))
+			return withStateHints(err, args, cmd.Flag("mount").Value.String())
 		}
 		if err != nil {
 			return err
@@ -97,18 +97,14 @@ func currentVersionWarning(ctx context.Context, t client.Transit, name string, v
 
 // withStateHints adds suggested commands to the error from changing a key version's state. It
 // builds them from the failed command's arguments.
-func withStateHints(err error, args []string, mount, device string) error {
+func withStateHints(err error, args []string, mount string) error {
 	k := cli.KeyPath{Mount: mount, Name: args[0]}
 	hints := []string{"see the states of its versions with: signet key read " + k.Args()}
 	switch args[2] {
 	case "destroyed":
 		hints = append(hints, "if it is active or suspended, retire it first with: signet key state "+k.Args(args[1], "retired"))
 	case "active", "pending":
-		rotate := "signet key rotate " + k.Args()
-		if device != "" {
-			rotate = "signet key import-version " + k.Args("--device "+device, "--device-key LABEL")
-		}
-		hints = append(hints, "if no version can sign or encrypt, add one with: "+rotate)
+		hints = append(hints, "if no version can sign or encrypt, add one with: signet key rotate "+k.Args())
 	}
 	return cli.WithHints(err, hints...)
 }
