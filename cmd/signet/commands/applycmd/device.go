@@ -39,23 +39,26 @@ func (r *reader) checkDevice(o, old *object) bool {
 	return true
 }
 
+// argument returns a setting for a suggested command. The file may come from someone else, so the value is quoted.
+func (o *object) argument(name string) string { return cli.ShellWord(o.settings.text(name)) }
+
 func (o *object) adoptionFlags() string {
-	return "--device " + o.settings.text("device") + " --device-key LABEL"
+	return "--device " + o.argument("device") + " --device-key LABEL"
 }
 
 // firstAdoptionCommand includes every setting that apply couldn't change afterward.
 func (o *object) firstAdoptionCommand() string {
 	if o.block == "key" {
 		path := cli.KeyPath{Mount: o.parent, Name: o.name}
-		return "signet key import " + path.Args("--type "+o.settings.text("type"), o.adoptionFlags())
+		return "signet key import " + path.Args("--type "+o.argument("type"), o.adoptionFlags())
 	}
 
-	command := "signet issuer create " + o.name + " --alg " + o.settings.text("alg")
+	command := "signet issuer create " + o.name + " --alg " + o.argument("alg")
 	if o.settings["key_type"] != nil {
-		command += " --key-type " + o.settings.text("key_type")
+		command += " --key-type " + o.argument("key_type")
 	}
 	if o.settings["issuer"] != nil {
-		command += " --issuer " + o.show("issuer")
+		command += " --issuer " + o.argument("issuer")
 	}
 	if o.settings["outbound"] != nil {
 		command += " --outbound"

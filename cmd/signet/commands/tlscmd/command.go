@@ -8,7 +8,6 @@ import (
 	"crypto/x509/pkix"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -61,7 +60,7 @@ nodes. The command never overwrites a file.`,
 			return err
 		}
 		return c.Print(result{files, files.CertFile, nil, template.NotAfter}, func(w io.Writer) error {
-			return printResult(c, w, files, template, "\nNext, for each node: signet tls cert NAME [HOST...] --dir "+shellWord(cmp.Or(*dir, ".")))
+			return printResult(c, w, files, template, "\nNext, for each node: signet tls cert NAME [HOST...] --dir "+cli.ShellWord(cmp.Or(*dir, ".")))
 		})
 	})
 }
@@ -125,9 +124,9 @@ SPIFFE ID.`,
 		}
 		return c.Print(result{files, ca.CertFile, hostsOf(template), template.NotAfter}, func(w io.Writer) error {
 			if *forClient {
-				return printResult(c, w, files, template, fmt.Sprintf(clientAdvice, shellWord(ca.CertFile), shellWord(files.CertFile), shellWord(files.KeyFile)))
+				return printResult(c, w, files, template, fmt.Sprintf(clientAdvice, cli.ShellWord(ca.CertFile), cli.ShellWord(files.CertFile), cli.ShellWord(files.KeyFile)))
 			}
-			return printResult(c, w, files, template, fmt.Sprintf(nodeAdvice, hclString(files.CertFile), hclString(files.KeyFile), shellWord(ca.CertFile)))
+			return printResult(c, w, files, template, fmt.Sprintf(nodeAdvice, hclString(files.CertFile), hclString(files.KeyFile), cli.ShellWord(ca.CertFile)))
 		})
 	})
 }
@@ -179,11 +178,4 @@ func printResult(c *cli.Env, w io.Writer, files pairFiles, cert *x509.Certificat
 
 func hclString(text string) string {
 	return strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(text))
-}
-
-func shellWord(text string) string {
-	if regexp.MustCompile(`^[\w./-]+$`).MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
