@@ -230,18 +230,22 @@ func TestExpiredRevocationEntriesArePruned(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	view, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
+	n.StopBackgroundWork()
+
+	view, err := jwt.FindIssuer(n.RootCall("x").View, "acme")
+	n.Succeeds(err)
 	id := view.EntryOfJTI("old")
-	cmd := &issuerstate.RevokeIssued{Issuer: "acme", UUID: view.UUID, Entries: []issuerstate.Revocation{{ID: id[:], Exp: time.Now().Unix() - 3600}}}
-	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), cmd); err != nil {
-		t.Fatal(err)
+	expired := issuerstate.Revocation{ID: id[:], Exp: time.Now().Add(-time.Hour).Unix()}
+	cmd := &issuerstate.RevokeIssued{Issuer: "acme", UUID: view.UUID, Entries: []issuerstate.Revocation{expired}}
+	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), cmd)
+	n.Succeeds(err)
+	if got := n.Core.Replica.View().CountIssued().All(); got != 1 {
+		t.Fatalf("got %d entries before pruning, want 1", got)
 	}
-	if all := n.Core.Replica.View().CountIssued().All(); all != 1 {
-		t.Fatalf("%d entries", all)
-	}
+
 	n.Scheduler.RemoveExpired(t.Context(), time.Now().UnixNano())
-	if all := n.Core.Replica.View().CountIssued().All(); all != 0 {
-		t.Fatalf("%d entries are left", all)
+	if got := n.Core.Replica.View().CountIssued().All(); got != 0 {
+		t.Fatalf("got %d entries after pruning, want 0", got)
 	}
 }
 

@@ -93,6 +93,14 @@ func (n *Node) Restart() {
 	n.Unseal()
 }
 
+// StopBackgroundWork stops the node's checkpoints, scheduler, and other loops until the next Restart. Every command
+// removes expired records, so call it in a test that needs an expired record to stay in the state.
+func (n *Node) StopBackgroundWork() {
+	n.T.Helper()
+	n.Eventually("the node accepts writes", n.Core.Proposer.Leading) // one of the loops enables them
+	n.Core.Stop()
+}
+
 // AdvanceTime sets the time recorded in the replicated state to time.Now plus d.
 func (n *Node) AdvanceTime(d time.Duration) {
 	n.T.Helper()

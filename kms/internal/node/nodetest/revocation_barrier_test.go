@@ -167,6 +167,8 @@ func TestConcurrentTokenRevocationsAllSucceed(t *testing.T) {
 func TestAnExpiredTokenIsRevoked(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
+	n.StopBackgroundWork()
+
 	second := time.Second
 	token, info, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{TTL: second})
 	if err != nil {
