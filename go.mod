@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/ProtonMail/go-crypto v1.5.2
-	github.com/anishathalye/porcupine v1.3.1 // of scripts/support/faultrun alone
+	github.com/anishathalye/porcupine v1.3.1 // of test/faultrun alone
 	github.com/c2sp/wycheproof v0.0.0-20260105152342-fca0d3ba9f12
 	github.com/cloudflare/circl v1.6.5
 	github.com/go-jose/go-jose/v4 v4.1.8

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestRemovingWhatIsGoneSucceedsWithAWarning(t *testing.T) {

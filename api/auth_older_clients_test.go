@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func sdkFor(t *testing.T, root *resttest.Client, token string) *sdk.Client {

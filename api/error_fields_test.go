@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 )
 
 // invalidValues has a value of the right JSON type for each field of the transit calls that can be invalid by itself.

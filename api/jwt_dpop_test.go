@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
 )

@@ -14,14 +14,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
-	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/audit"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // foreignProvider is a provider that trusts a foreign issuer, together with the mock server that signs its tokens.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // trustPastedKeys mounts auth/ci with a copy of the JWKS of the issuer acme, and returns a function that logs in there.

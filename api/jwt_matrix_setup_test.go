@@ -19,11 +19,11 @@ import (
 
 	gojose "github.com/go-jose/go-jose/v4"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/jose"
 	local "github.com/signet-kms/signet/client/verify"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 // What Signet knows about the issuer of a token.

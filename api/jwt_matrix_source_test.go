@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/jwtapi"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/jose"
 )
 
@@ -130,7 +130,7 @@ func TestJWTMatrixHasEveryCallerOfTheParser(t *testing.T) {
 			return err
 		case path != ".." && d.IsDir() &&
 			(d.Name()[0] == '.' ||
-				slices.Contains([]string{"scripts", "apitest", "testdata", "node_modules"}, d.Name())):
+				slices.Contains([]string{"scripts", "test", "testdata", "node_modules"}, d.Name())):
 			return filepath.SkipDir
 		case strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go"):
 			packages[filepath.Dir(path)] = append(packages[filepath.Dir(path)], path)

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/jose"
 	local "github.com/signet-kms/signet/client/verify"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // This file crosses every entry point that accepts a JWT with every reason to reject one. An entry point must
@@ -316,7 +316,7 @@ func verifierResult(err error) jose.Reason {
 	case err == nil:
 		return jose.ReasonNone
 	case local.ReasonOf(err) != "":
-		return rejected // api/apitest/verifier compares the reasons, which differ in documented ways
+		return rejected // test/e2e/verifier compares the reasons, which differ in documented ways
 	}
 	return jose.Reason(err.Error())
 }

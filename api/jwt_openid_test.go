@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
 )
 

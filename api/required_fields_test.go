@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 )
 
 // needsOneOf lists the routes that need one of several fields, so that none of them is required. The

@@ -3,7 +3,7 @@ package api_test
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
 )
 

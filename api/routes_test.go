@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/jwtapi"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/operation"

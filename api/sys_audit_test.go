@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 )

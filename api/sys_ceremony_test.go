@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api"
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/client/wire"
 )

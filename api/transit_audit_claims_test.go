@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 )

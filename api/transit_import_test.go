@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/transit"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/schemes"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
 )
 

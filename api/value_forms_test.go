@@ -12,12 +12,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/api"
-	"github.com/signet-kms/signet/api/apitest/resttest"
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/settings"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // collection is a list or map field of a request body.

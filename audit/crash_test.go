@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // crashEnv is the environment variable that makes the test binary run crashChild. The child keeps

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // Top-level tests that start a process must not call t.Parallel. Between fork and exec the child

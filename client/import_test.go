@@ -13,7 +13,7 @@ import (
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
 
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 func publicPEM(t *testing.T, key any) string {

@@ -7,9 +7,9 @@ import (
 	"os"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/client/signettest"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // TestMain starts the node that the examples find through the environment.

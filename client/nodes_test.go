@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // both is a response that Sign and RotateKey each accept.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // Covers the whole retry policy. In each case the server always gives the same response. want.times

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 func TestNodesJoinOverTheClusterPort(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/link"
+	"github.com/signet-kms/signet/test/harness/link"
 )
 
 // BenchmarkDistantReplica writes entries of the size of a new token at a fixed rate for 15 seconds, to a leader whose replica

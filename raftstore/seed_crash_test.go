@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // seedChild runs in a child process and initializes dir with a Seed. It stays on one thread,

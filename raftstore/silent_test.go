@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/signet-kms/signet/api/apitest/link"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/link"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // linkedReplica returns a sole voter, which stays the leader on a busy machine, and a replica that it reaches through a link.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/link"
+	"github.com/signet-kms/signet/test/harness/link"
 )
 
 // A summary is shown without authentication, so it must not repeat anything from the underlying error.

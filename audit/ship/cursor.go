@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/kms/atomicfile"
+	"github.com/signet-kms/signet/audit/atomicfile"
 )
 
 // savePeriod spaces the syncs of a cursor, which share a disk with the log. A crash repeats at most

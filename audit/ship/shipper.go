@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/kms/detach"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 // Options configures New.

@@ -4,10 +4,10 @@ import (
 	"log"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/signettest"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 func TestMain(m *testing.M) {

@@ -23,7 +23,7 @@ func checked[T any](v T, err error) T {
 }
 
 // Each key verifies go-jose's token of its own algorithm, and nothing else. Wycheproof's cases reach Verifies in
-// api/apitest/verifier.
+// test/e2e/verifier.
 func TestVerifies(t *testing.T) {
 	t.Parallel()
 	_, ed, _ := ed25519.GenerateKey(nil)

@@ -14,7 +14,7 @@ import (
 
 	jsonv2 "github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/scripts/support/secrettest"
+	"github.com/signet-kms/signet/test/harness/secrettest"
 )
 
 // password keeps its value in an exported field, so any formatter or encoder that bypassed Secret

@@ -4,7 +4,7 @@ import (
 	"log"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 func TestMain(m *testing.M) {

@@ -26,7 +26,7 @@ import (
 )
 
 // The tests here run on the clock of testing/synctest, against an issuer in memory that can misbehave. Those with
-// a real node are in api/apitest/verifier.
+// a real node are in test/e2e/verifier.
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 

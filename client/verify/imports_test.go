@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Every service compiles these modules, so a further one is a decision. scripts/support/archtest limits the packages of
+// Every service compiles these modules, so a further one is a decision. test/repo/archtest limits the packages of
 // this module.
 func TestModulesThatAServiceGets(t *testing.T) {
 	t.Parallel()

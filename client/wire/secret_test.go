@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 	jsonv1 "github.com/go-json-experiment/json/v1"
 
-	"github.com/signet-kms/signet/scripts/support/secrettest"
+	"github.com/signet-kms/signet/test/harness/secrettest"
 )
 
 const canary = "canary-7f3a9c"

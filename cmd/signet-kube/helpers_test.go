@@ -25,7 +25,7 @@ import (
 	externaljwt "k8s.io/externaljwt/apis/v1"
 	kms "k8s.io/kms/apis/v2"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // TestMain lets the test binary stand in for the program, so that tests can run it as a process.

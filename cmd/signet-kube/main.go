@@ -5,7 +5,7 @@
 // DESIGN.md for the reasons.
 //
 // It is a module of its own, so that the server does not depend on gRPC. Its tests with a real
-// kube-apiserver are in api/apitest/controlplane.
+// kube-apiserver are in test/e2e/controlplane.
 package main
 
 import (

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 func TestUsage(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/kms/atomicfile"
+	"github.com/signet-kms/signet/audit/atomicfile"
 )
 
 // Files in the state directory. None holds a secret.

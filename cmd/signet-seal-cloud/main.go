@@ -2,7 +2,7 @@
 // Azure Key Vault. The server runs it as the commands of a seal "exec"; see docs/auto-unseal.md.
 //
 // It is a module of its own, so that the server depends on no cloud SDK. Its tests with real
-// servers are in api/apitest/deployment.
+// servers are in test/e2e/deployment.
 package main
 
 import (

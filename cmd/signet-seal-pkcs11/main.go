@@ -3,7 +3,7 @@
 // it signs with the token's ECDSA and RSA keys; see serve.go and kms/internal/device/DESIGN.md.
 //
 // It is a module of its own, and needs cgo to load the token's library. Its tests with real servers
-// are in api/apitest/deployment.
+// are in test/e2e/deployment.
 package main
 
 import (

@@ -13,8 +13,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // Ctrl-C ends a run early and prints the results so far.

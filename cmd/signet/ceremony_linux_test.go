@@ -19,7 +19,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // dialogue is a running "signet operator" command whose output a test reads as it appears.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // A node never learns that the cluster has recorded its wrong cluster_addr, because the leader cannot reach it there.

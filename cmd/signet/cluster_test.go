@@ -10,7 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // nodeCommand starts a cluster-capable node with its own configuration file, and stores its

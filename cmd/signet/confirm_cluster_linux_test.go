@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 func TestClusterCommandsAtATerminal(t *testing.T) {

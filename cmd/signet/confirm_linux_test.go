@@ -10,11 +10,11 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // At a terminal, a person learns what a command would widen, replace or lose, and can stop it.

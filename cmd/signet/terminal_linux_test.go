@@ -11,7 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // A shell runs commands against its own development node, as a script or as a person at a terminal.

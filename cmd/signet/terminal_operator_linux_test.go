@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // scriptAtTerminal runs a shell script that must succeed, at a terminal into which input was pasted.

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // A real daemon accepts each call of a client.TokenEndpoint. The CLI makes only one of them.

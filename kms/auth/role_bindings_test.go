@@ -8,12 +8,12 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/settings"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // exemptRoleFields maps each role field that isn't a binding to the reason. Fields that are tagged api:"compat" are

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // globRegexp translates a glob to a regular expression, as a reference implementation.

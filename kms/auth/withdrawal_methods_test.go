@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // loginMethod has what TestWithdrawnAccessEnds needs to know about one type of auth method.

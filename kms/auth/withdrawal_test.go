@@ -19,7 +19,7 @@ import (
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // An effect is how far a change reaches. Each effect includes those before it.

@@ -12,7 +12,7 @@
 // The default tag is the constant that the server uses for an absent field, written as a user would write it: "5m",
 // "true", or "8192". The items of a list are separated by spaces. Leave the tag out if the default is zero or depends
 // on something else, and explain it in the comment. For an object that is updated in place, it is the initial value.
-// The tests in api/apitest/declarations compare the default and enum tags with a running server.
+// The tests in test/e2e/declarations compare the default and enum tags with a running server.
 //
 // The enum tag lists the allowed values of a string, or of a list's items, separated by spaces.
 //

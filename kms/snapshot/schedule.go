@@ -13,9 +13,9 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/backup"
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 // sameIn returns the name of an intact backup in dir, with intact tombstones, from which b differs at

@@ -14,13 +14,13 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

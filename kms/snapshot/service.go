@@ -8,12 +8,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 // Service writes, verifies and restores backups. It is safe for concurrent use.

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // raise upgrades the cluster to this build's feature level.

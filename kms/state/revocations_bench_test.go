@@ -9,7 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // million returns a state with 1,000,000 revocation entries. See revocations for the meaning of

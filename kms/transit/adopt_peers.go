@@ -5,10 +5,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 )
 
 // backupSample is a key backup with the output of each version for the message "hello". The module
-// api/apitest/vaultsdk writes the samples with the code of Vault and OpenBao.
+// test/interop/vaultsdk writes the samples with the code of Vault and OpenBao.
 type backupSample struct {
 	Name, Type, Backup             string
 	Derived, Convergent            bool

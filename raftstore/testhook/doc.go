@@ -8,5 +8,5 @@
 // Every package that imports this one, directly or not, is compiled again for that build. Hook the
 // highest package that will do, and never a pure one.
 //
-// Tests use the hooks through api/apitest: Hooked, Limit, Node.CrashAt and Node.HoldAt.
+// Tests use the hooks through test/harness/apitest: Hooked, Limit, Node.CrashAt and Node.HoldAt.
 package testhook

@@ -129,7 +129,7 @@ compile_quickly() {
 	GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
 	GOFLAGS+=" -gcflags=$module/...=-dwarf=false"
 	# Inlining takes a third of the compile time. It stays on where tests count allocations.
-	for p in api cmd kms scripts; do GOFLAGS+=" '-gcflags=$module/$p/...=-dwarf=false -l'"; done
+	for p in api cmd kms scripts test; do GOFLAGS+=" '-gcflags=$module/$p/...=-dwarf=false -l'"; done
 	for p in profile policy state; do GOFLAGS+=" '-gcflags=$module/kms/$p/...=-dwarf=false'"; done
 	export GOFLAGS
 }
@@ -151,11 +151,11 @@ verdict() {
 # each_nested LABEL FUNCTION checks each nested module with a function, which runs in its directory
 # and gets its build flags. These modules hold dependencies that signet must not have.
 each_nested() {
-	local module modules=(scripts/support/tinkold scripts/support/interop/go api/apitest/tlogjudges api/apitest/vaultclient 'api/apitest/vaultclient -tags=openbao')
+	local module modules=(test/interop/tinkold test/interop/jwt/go test/interop/tlogjudges test/interop/vaultclient 'test/interop/vaultclient -tags=openbao')
 	modules+=(cmd/signet-kube cmd/signet-seal-cloud)
 	CGO_ENABLED=1 attempt "$1 cmd/signet-seal-pkcs11" in_directory "$2" cmd/signet-seal-pkcs11
 	# These take a minute to compile.
-	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(api/apitest/vaultsdk 'api/apitest/vaultsdk -tags=openbao')
+	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(test/interop/vaultsdk 'test/interop/vaultsdk -tags=openbao')
 	for module in "${modules[@]}"; do
 		# shellcheck disable=SC2086 # a directory and flags
 		attempt "$1 $module" in_directory "$2" $module

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/signet-kms/signet/kms/detach"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 func TestExecGivesUpOnBlockedCommands(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/signet-kms/signet/kms/detach"
 	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 // TransitConfig configures a transit seal. Field names follow Vault's configuration, except for

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/kms/detach"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 // maxResponse is the maximum size of a KMS response in bytes.

@@ -17,11 +17,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // engine is a fake transit engine that "encrypts" with base64. It uses Vault's JSON formats, which
-// api/apitest/vaultclient checks against the real server.
+// test/interop/vaultclient checks against the real server.
 type engine struct {
 	t       *testing.T
 	refuses func(in map[string]any) bool // selects requests to reject with 400

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
 )
 

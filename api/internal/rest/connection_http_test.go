@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api"
-	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
 )
 

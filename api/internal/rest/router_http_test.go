@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api"
-	"github.com/signet-kms/signet/api/apitest/resttest"
 	"github.com/signet-kms/signet/api/internal/authapi"
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/kms/detach"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

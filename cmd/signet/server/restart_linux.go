@@ -18,7 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
 
-	"github.com/signet-kms/signet/kms/detach"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

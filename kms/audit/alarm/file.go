@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/signet-kms/signet/kms/atomicfile"
+	"github.com/signet-kms/signet/audit/atomicfile"
 )
 
 const (

@@ -29,7 +29,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
 
-// outside is a witness of one log that can misbehave. api/apitest/tlogjudges has the tests with a real one.
+// outside is a witness of one log that can misbehave. test/interop/tlogjudges has the tests with a real one.
 type outside struct {
 	witness.Witness
 	signer  *torchwood.CosignatureSigner

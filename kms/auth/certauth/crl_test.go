@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // version1 returns an outdated CRL without a version or a signature, as DER in base64. Its issuer is a UTF8String.

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testca"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 func withURIs(uris ...string) testca.Change {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestRoleIsRefusedOrWarnedOf(t *testing.T) {

@@ -3,7 +3,7 @@ package certauth
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // Earlier releases stored such bundles, so only a new write may reject them.

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // wantWarning checks that a call's warnings have text, or that there are none if that is "".

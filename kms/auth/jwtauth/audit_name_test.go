@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func TestRecordsOfChildTokensNameTheLogin(t *testing.T) {

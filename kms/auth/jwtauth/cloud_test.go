@@ -11,9 +11,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func TestDiscoveryURLWithAQuery(t *testing.T) {

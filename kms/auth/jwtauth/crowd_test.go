@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/kms/internal/outbound"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func TestMadeUpCodesCrowdOutOnlyTheirOwnAddress(t *testing.T) {

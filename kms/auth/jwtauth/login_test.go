@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/mount"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func TestRulesOfARole(t *testing.T) {

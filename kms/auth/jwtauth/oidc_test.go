@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 const redirectURI = "http://localhost:8250/oidc/callback"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func serveText(text string) http.HandlerFunc {

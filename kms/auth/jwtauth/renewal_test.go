@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 // The table in kms/auth/withdrawal_test.go has the ways to withdraw access. These tests cover what is

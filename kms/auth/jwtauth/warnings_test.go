@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 // wantWarning checks that there is one warning and that it has text, or none if text is "".

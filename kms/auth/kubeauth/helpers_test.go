@@ -32,7 +32,7 @@ const (
 )
 
 // fixture is a node with the method at auth/k8s, its role web, and a stand-in for the API server. That
-// gives the answers which a real one does not; api/apitest/workloads has the tests with a real one.
+// gives the answers which a real one does not; test/e2e/workloads has the tests with a real one.
 type fixture struct {
 	*kmstest.Node
 	server *httptest.Server

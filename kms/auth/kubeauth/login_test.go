@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestFailedLoginMakesNoToken(t *testing.T) {

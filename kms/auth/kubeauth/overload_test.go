@@ -3,9 +3,9 @@ package kubeauth_test
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func TestOverloadIsNotADeniedLoginOrRenewal(t *testing.T) {

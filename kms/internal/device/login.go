@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/kms/detach"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (

@@ -25,7 +25,7 @@ type Signing struct {
 	Trial bool
 }
 
-// Sign has a device sign a digest. It is a function rather than a method, so that scripts/support/archtest can check
+// Sign has a device sign a digest. It is a function rather than a method, so that test/repo/archtest can check
 // that only the keyring calls it.
 //
 // Errors: errs.DeviceUnavailable, errs.KeyTypeUnsupported, errs.Busy, errs.ClientLeft, errs.Sealed.

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/softhsm"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/device"
+	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
 const tokenP256 = "EC:prime256v1"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
 	"github.com/signet-kms/signet/seal/barrier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 func TestSealedRefusesEverything(t *testing.T) {

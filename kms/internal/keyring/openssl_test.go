@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // OpenSSL verifies our signatures for every key type and option. The exception is Ed25519ph, which

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // recordVariable returns the name of the environment variable that enables key recording. The name

@@ -14,7 +14,7 @@ import (
 	circl "github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // stdHash duplicates Hash.std to stay independent of the code under test.

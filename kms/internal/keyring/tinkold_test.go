@@ -14,11 +14,11 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
 	"github.com/signet-kms/signet/seal/barrier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
-// oldSample is the format exchanged with scripts/support/tinkold: a throwaway keyset and a signature,
+// oldSample is the format exchanged with test/interop/tinkold: a throwaway keyset and a signature,
 // ciphertext or MAC made with it.
 type oldSample struct {
 	Type           keystate.KeyType `json:"type"`
@@ -48,7 +48,7 @@ func opens(t keystate.KeyType) bool {
 }
 
 // The keyring can use keysets created by the old Tink library, github.com/google/tink/go. The
-// fixture is the output of `go run . make` in scripts/support/tinkold.
+// fixture is the output of `go run . make` in test/interop/tinkold.
 func TestKeysetsOfTheOldTinkWork(t *testing.T) {
 	t.Parallel()
 	fixture, err := os.ReadFile(filepath.Join("testdata", "tinkold.json"))
@@ -65,7 +65,7 @@ func TestKeysetsOfTheOldTinkWork(t *testing.T) {
 // the keyset.
 func TestOldTinkAcceptsOurOutput(t *testing.T) {
 	t.Parallel()
-	testtier.SkipIfQuick(t, "builds scripts/support/tinkold")
+	testtier.SkipIfQuick(t, "builds test/interop/tinkold")
 	binary := buildTinkOld(t)
 	b := newBarrier(t)
 	k := New()
@@ -201,19 +201,19 @@ func newSample(t *testing.T, k *Keyring, v *keystate.KeyVersion, serialized []by
 	return s
 }
 
-// buildTinkOld builds scripts/support/tinkold. It skips the test if the dependencies cannot be downloaded.
+// buildTinkOld builds test/interop/tinkold. It skips the test if the dependencies cannot be downloaded.
 func buildTinkOld(t *testing.T) string {
 	t.Helper()
-	module := filepath.Join("..", "..", "..", "scripts", "support", "tinkold")
+	module := filepath.Join("..", "..", "..", "test", "interop", "tinkold")
 	if out, err := exec.Command("go", "-C", module, "mod", "download").CombinedOutput(); err != nil {
 		if bytes.Contains(out, []byte("SECURITY ERROR")) {
-			t.Fatalf("the modules of scripts/support/tinkold are not those of its go.sum:\n%s", out)
+			t.Fatalf("the modules of test/interop/tinkold are not those of its go.sum:\n%s", out)
 		}
-		t.Skipf("the modules of scripts/support/tinkold cannot be downloaded: %s", bytes.TrimSpace(out))
+		t.Skipf("the modules of test/interop/tinkold cannot be downloaded: %s", bytes.TrimSpace(out))
 	}
 	binary := filepath.Join(t.TempDir(), "tinkold")
 	if out, err := exec.Command("go", "-C", module, "build", "-buildvcs=false", "-o", binary, ".").CombinedOutput(); err != nil {
-		t.Fatalf("building scripts/support/tinkold: %v\n%s", err, out)
+		t.Fatalf("building test/interop/tinkold: %v\n%s", err, out)
 	}
 	return binary
 }

@@ -3,8 +3,8 @@ package keysource
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/kms/internal/outbound"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 // Earlier releases stored such values, so only a new write may reject them.

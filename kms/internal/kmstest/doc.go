@@ -1,7 +1,7 @@
 // Package kmstest runs a real single-node cluster in a temporary directory, for testing the
 // packages under kms.
 //
-// It mocks nothing and does not use HTTP; for tests of the API, see api/apitest. Because kmstest
+// It mocks nothing and does not use HTTP; for tests of the API, see test/e2e. Because kmstest
 // imports the packages under test, a test that uses it must be in an external test package, such as
 // transit_test.
 //

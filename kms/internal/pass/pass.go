@@ -32,7 +32,7 @@ var (
 )
 
 // Pass permits one action on one key, once. Only kms/internal/gate may mint one, after policy has
-// allowed the request; scripts/support/archtest enforces this.
+// allowed the request; test/repo/archtest enforces this.
 type Pass struct {
 	_        [0]func()
 	action   Action

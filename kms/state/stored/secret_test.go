@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
-	"github.com/signet-kms/signet/scripts/support/secrettest"
+	"github.com/signet-kms/signet/test/harness/secrettest"
 )
 
 func TestSecretRedacts(t *testing.T) {

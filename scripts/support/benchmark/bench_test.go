@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // A quick run fills every row and cleans up. It includes Vault if that is in PATH.

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // fillers is the number of concurrent requests that fill a node.

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/api/apitest/link"
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/link"
 )
 
 type kind string

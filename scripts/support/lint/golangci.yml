@@ -12,7 +12,7 @@ linters:
     forbidigo:
       forbid:
         - pattern: ^testing\.Short$
-          msg: no script passes -short, so use scripts/support/testtier
+          msg: no script passes -short, so use test/harness/testtier
     lll:
       line-length: 120
       tab-width: 4

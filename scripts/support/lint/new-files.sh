@@ -13,7 +13,8 @@ need_history() {
 # new_files PATHSPEC... lists the new files below the working directory, including those that aren't committed yet.
 new_files() {
 	# The diff covers the whole repository, because a file may have been moved here from another directory.
-	git -c core.quotePath=false diff --name-only --find-renames --diff-filter=A "$baseline" -- |
+	# Without -l0, git stops looking for renames when there are many.
+	git -c core.quotePath=false diff --name-only --find-renames -l0 --diff-filter=A "$baseline" -- |
 		sed -n "s|^$(git rev-parse --show-prefix)||p" |
 		{ grep -xFf <(git -c core.quotePath=false ls-files -- "$@") || true; }
 	git -c core.quotePath=false ls-files --others --exclude-standard -- "$@"
@@ -57,7 +58,7 @@ lint_new_go() {
 # typecheck_new_javascript runs tsc on the new JavaScript files, apart from tests.
 typecheck_new_javascript() {
 	local file files=() modules=$dir/npm/node_modules
-	while IFS= read -r file; do files+=("$file"); done < <(new_javascript ':!*/testdata/*' ':!*.test.*' ':!api/apitest/*')
+	while IFS= read -r file; do files+=("$file"); done < <(new_javascript ':!*/testdata/*' ':!*.test.*' ':!test/*')
 	((${#files[@]})) || return 0
 
 	"$modules/.bin/tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --pretty false --target es2022 \

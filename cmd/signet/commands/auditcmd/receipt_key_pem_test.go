@@ -3,7 +3,7 @@ package auditcmd
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestKeyFileSkipsOnlyTheCAsOfAChain(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestDamagedBlockIsNotSkipped(t *testing.T) {

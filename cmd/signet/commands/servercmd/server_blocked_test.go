@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // waitsForSeconds marks a test that waits for one of the server's timeouts.

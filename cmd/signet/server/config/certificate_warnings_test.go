@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestDamagedCABundleIsOnlyAWarning(t *testing.T) {

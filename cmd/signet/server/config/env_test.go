@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
+	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
 // readConfig reads a configuration that everybody can read, as a ConfigMap's.

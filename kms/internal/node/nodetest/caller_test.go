@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // Revoking a token or policy also stops authenticated requests whose body has not arrived yet.

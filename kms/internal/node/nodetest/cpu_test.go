@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
@@ -16,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
 func helloItems(count int) []transit.Item {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
@@ -18,7 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/oauth"
 	"github.com/signet-kms/signet/kms/transit"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // duringEachWait runs an operation that must succeed, and makes it queue for every turn at the CPU. It calls during

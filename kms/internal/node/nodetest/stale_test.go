@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
@@ -18,7 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // A deposed leader that has not noticed its replacement may be missing newer tokens. A leader must

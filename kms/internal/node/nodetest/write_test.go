@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
-	"github.com/signet-kms/signet/scripts/support/testtier"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 // If the node seals while a write is in flight, the write returns errs.OutcomeUnknown and is

@@ -1,8 +1,0 @@
-// Package tlogjudges has other people's programs judge the audit log of a real node: the client and the
-// fsck of github.com/transparency-dev/tessera, and the witness and the proofs of filippo.io/torchwood.
-//
-// It is a nested module, so that Signet depends neither on Tessera nor on litewitness's SQLite. It
-// contains only tests, and from Signet imports only api/apitest/daemon.
-//
-// Start reading at the function startNode in node_test.go.
-package tlogjudges

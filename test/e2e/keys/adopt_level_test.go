@@ -1,0 +1,37 @@
+//go:build slow
+
+package keys_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore/testhook"
+	"github.com/signet-kms/signet/test/harness/apitest"
+)
+
+// The node has no device, so these errors also show that it checks the level before it contacts one.
+func TestAdoptionBelowLevel12(t *testing.T) {
+	t.Parallel()
+	k := ruledKeyOnNewNode(t, apitest.Limit(testhook.FeatureLevel, int64(stored.Release06Level)))
+	n := k.Node
+	n.Must("transit/keys/software", object{"type": "ecdsa-p256"})
+	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
+
+	for _, dryRun := range []bool{false, true} {
+		key := object{"device": "hsm", "device_key": "signet-1", "dry_run": dryRun}
+		for path, body := range map[string]object{
+			"transit/keys/new/import":              key,
+			"transit/keys/software/import_version": key,
+			"jwt/issuers/new":                      {"issuer": "https://new.example", "import": key},
+			"jwt/rotate/acme":                      {"import": key},
+		} {
+			apitest.WantError(t, n.Post(path, n.Root(), body), http.StatusBadRequest, "cluster_level")
+		}
+	}
+
+	asked := k.another("ruled", "ecdsa-p256").ask(k.job, object{"next_kid": strings.Repeat("A", 43)})
+	apitest.WantError(t, asked, http.StatusBadRequest, "cluster_level")
+}

@@ -1,0 +1,167 @@
+//go:build slow
+
+package operations_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/daemon"
+)
+
+// This test runs the commands in the documentation. Each page's "sh" code blocks run in order in
+// one shell; "console" blocks are skipped. The commands use a development node, unless the page
+// starts its own server. A line ending in "# refused" must fail, and one ending in "# exits with N"
+// must have that exit code. HTML comments that begin with "test:" hold extra steps that a reader
+// would do by hand, and those that begin with "needs:" list the programs that the page requires.
+func TestDocumentedCommandsRun(t *testing.T) {
+	t.Parallel()
+	pages, err := filepath.Glob("../../../docs/*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	ran := 0
+	for _, page := range append(pages, "../../../README.md") {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if script := commandsOf(withExampleSetup(t, string(text))); script != "" {
+			ran++
+			t.Run(filepath.Base(page), func(t *testing.T) {
+				t.Parallel()
+				for _, needs := range neededPrograms.FindAllSubmatch(text, -1) {
+					apitest.Needs(t, strings.Fields(string(needs[1]))...)
+				}
+				runPage(t, script)
+			})
+		}
+	}
+	if ran < 8 {
+		t.Errorf("%d pages have commands", ran)
+	}
+}
+
+var (
+	commandBlock    = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
+	neededPrograms  = regexp.MustCompile(`<!-- needs: (.*) -->`)
+	developmentNode = regexp.MustCompile(`(?m)^(signet server --dev .*) &$`)
+	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
+	exitCodeLine    = regexp.MustCompile(`(?m)^(.*\S)\s+# exits with (\d).*$`)
+)
+
+// withExampleSetup inserts the page example-setup.md where a guide sends its reader there.
+func withExampleSetup(t *testing.T, page string) string {
+	setup, err := os.ReadFile("../../../docs/example-setup.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Replace(page, "[set up the example application](example-setup.md)", string(setup), 1)
+}
+
+// commandsOf extracts a page's script. It returns "" if the page has no commands.
+func commandsOf(text string) string {
+	var script strings.Builder
+	for _, block := range commandBlock.FindAllStringSubmatch(text, -1) {
+		script.WriteString(block[1] + block[2])
+	}
+	checked := exitCodeLine.ReplaceAllString(script.String(), "code=0; $1 || code=$$?; test $$code = $2")
+	return refusedLine.ReplaceAllString(checked, "refused $1")
+}
+
+const pageHead = `set -euo pipefail
+trap 'for job in $(jobs -p); do kill "$job"; done; wait' EXIT
+refused() { if "$@"; then echo "this was not refused: $*"; exit 1; elif [ $? = 127 ]; then echo "this did not run: $*"; exit 1; fi; }
+
+# become_job POLICIES makes the rest of the page run as a CI job that has a JWT and no Signet token.
+become_job() {
+	signet issuer create ci --issuer "$SIGNET_ADDR/issuers/ci"
+	signet profile write ci job --audience signet --ttl 15m
+	signet jwt sign ci job --sub acme/shop --claim run=run-4711 > "$HOME/job.jwt"
+	signet auth enable jwt
+	signet auth jwt config write --oidc-discovery-url "$SIGNET_ADDR/issuers/ci"
+	signet auth jwt role write job --bound-audience signet --bound-subject acme/shop --user-claim sub \
+		--claim-mapping run=run --policy "$1" --token-type batch
+	admin_token=$SIGNET_TOKEN
+	export SIGNET_TOKEN= SIGNET_ROLE=job SIGNET_JWT_FILE=$HOME/job.jwt
+} > /dev/null
+as_admin() { SIGNET_TOKEN=$admin_token SIGNET_ROLE= SIGNET_JWT_FILE= "$@"; }
+
+# job_signed KEY COUNT checks that the audit log attributes at least that many signatures to the job.
+job_signed() {
+	as_admin signet audit search --key "$1" --operation transit/sign --outcome ok | tee "$HOME/signatures"
+	test "$(grep -c 'jwt-acme/shop.*run-4711' "$HOME/signatures")" -ge "$2"
+}
+`
+
+// runPage runs a script, and returns its output.
+func runPage(t *testing.T, script string) string {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"signet", "signet-gpg"} {
+		apitest.NoError(t, os.Symlink(apitest.Binary(t), filepath.Join(dir, "bin", name)))
+	}
+	if strings.Contains(script, apitest.InstalledModule) {
+		script = strings.ReplaceAll(script, apitest.InstalledModule, apitest.Module(t))
+	}
+	env := []string{"PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH"), "HOME=" + dir, "NO_PROXY=*"}
+	if strings.Contains(script, "gpg ") {
+		env = append(env, "GNUPGHOME="+gpgHome(t))
+	}
+	if strings.Contains(script, "signet server") {
+		address := daemon.AddressForTest(t)
+		env = append(env, "SIGNET_ADDR=https://"+address) // override the default address
+		script = strings.ReplaceAll(script, "127.0.0.1:8200", address)
+		script = developmentNode.ReplaceAllString(script, "$1 --listen "+address+" &\nuntil SIGNET_ADDR=http://"+address+" signet status; do sleep 0.1; done")
+	} else {
+		n := apitest.Dev(t)
+		if strings.Contains(script, "--import") || strings.Contains(script, "key import") {
+			n.WrappingKey(t)
+		}
+		env = append(env, "SIGNET_ADDR="+n.URL(), "SIGNET_TOKEN="+n.Root())
+		script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())
+		script = strings.ReplaceAll(script, "http://127.0.0.1:8200", n.URL())
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a guide may compile its example on a busy machine
+	defer cancel()
+	file := filepath.Join(dir, "commands")
+	if err := os.WriteFile(file, []byte(pageHead+script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(ctx, "bash", file)
+	cmd.Dir, cmd.Env = dir, env
+	cmd.WaitDelay = 5 * time.Second
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	return string(out)
+}
+
+// gpgHome returns an empty directory for GnuPG, and stops its agent after the test.
+func gpgHome(t *testing.T) string {
+	t.Helper()
+	for _, program := range []string{"gpg", "gpg-agent"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skip(err)
+		}
+	}
+	dir, err := os.MkdirTemp("", "gpg") // t.TempDir can be too long for the agent's socket path
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = exec.Command("gpgconf", "--homedir", dir, "--kill", "all").Run()
+		_ = os.RemoveAll(dir)
+	})
+	return dir
+}

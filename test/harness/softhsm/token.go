@@ -1,0 +1,162 @@
+package softhsm
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testtier"
+)
+
+// PIN is the user's PIN of every token.
+const PIN = "the-pin-of-the-token"
+
+const (
+	library = "/usr/lib/softhsm/libsofthsm2.so"
+	headers = "/usr/include/p11-kit-1"
+)
+
+// Programs are the compiled signet-seal-pkcs11 and the module that injects faults. Subtests can share them.
+type Programs struct{ server, module string }
+
+// Server returns the path of signet-seal-pkcs11.
+func (p Programs) Server() string { return p.server }
+
+// Build compiles the programs, or skips the test if something that they need isn't installed.
+func Build(t testing.TB) Programs {
+	t.Helper()
+	testtier.SkipIfQuick(t, "it needs SoftHSM and a C compiler")
+	for _, name := range []string{"softhsm2-util", "pkcs11-tool", "cc"} {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skipf("%s is not installed", name)
+		}
+	}
+	for _, path := range []string{library, headers} {
+		if _, err := os.Stat(path); err != nil {
+			t.Skipf("%s is not installed", path)
+		}
+	}
+
+	root, err := daemon.ModuleRoot()
+	must(t, err)
+	goSource := filepath.Join(root, "cmd/signet-seal-pkcs11")
+	cSource := filepath.Join(root, "test/harness/softhsm/testdata")
+	for _, source := range []string{goSource, cSource} {
+		_, err := os.ReadDir(source) // the test cache then notices changed files
+		must(t, err)
+	}
+
+	dir := t.TempDir()
+	p := Programs{server: filepath.Join(dir, "signet-seal-pkcs11"), module: filepath.Join(dir, "faulty.so")}
+	run(t, "env", "CGO_ENABLED=1", "GOWORK=off",
+		"go", "build", "-C", goSource, "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", p.server, ".")
+	run(t, "cc", "-shared", "-fPIC", "-isystem", headers, "-o", p.module, filepath.Join(cSource, "faulty.c"), "-ldl")
+	return p
+}
+
+// A Token is a SoftHSM token in its own directory.
+type Token struct {
+	programs Programs
+	t        testing.TB
+	dir      string
+	storage  string // SoftHSM's own files
+}
+
+// NewToken creates a token without keys, and a file with its PIN.
+func (p Programs) NewToken(t testing.TB) *Token {
+	t.Helper()
+	k := &Token{programs: p, t: t, dir: t.TempDir(), storage: t.TempDir()}
+	k.write("softhsm2.conf", "directories.tokendir = "+k.storage)
+	k.SavePIN(PIN)
+	run(t, "env", k.setting(),
+		"softhsm2-util", "--init-token", "--free", "--label", "signet", "--pin", PIN, "--so-pin", "officer")
+	return k
+}
+
+// Command returns the command of a device that uses the token.
+func (k *Token) Command() []string {
+	return []string{
+		"/usr/bin/env", k.setting(), "FAULT_DIR=" + k.dir, "REAL_MODULE=" + library,
+		k.programs.server, "serve", "--module", k.programs.module, "--token", "signet", "--pin-file", k.path("pin"),
+	}
+}
+
+// Block returns the configuration of the device "hsm", whose key prefix is "signet-".
+func (k *Token) Block() string {
+	command, err := json.Marshal(k.Command())
+	must(k.t, err)
+	return fmt.Sprintf("device \"hsm\" {\n command = %s\n key_prefix = \"signet-\"\n timeout = \"30s\"\n}", command)
+}
+
+// Tool runs pkcs11-tool as the token's user, without any faults.
+func (k *Token) Tool(args ...string) {
+	k.t.Helper()
+	login := []string{k.setting(), "pkcs11-tool", "--module", library, "--token-label", "signet", "-l", "--pin", PIN}
+	run(k.t, "env", append(login, args...)...)
+}
+
+// Generate creates a key pair of a type such as "EC:prime256v1" or "RSA:2048".
+func (k *Token) Generate(label, keyType string, flags ...string) {
+	k.t.Helper()
+	k.Tool(append([]string{"--keypairgen", "--key-type", keyType, "--label", label, "--usage-sign"}, flags...)...)
+}
+
+// Delete removes one object of the class "privkey" or "pubkey".
+func (k *Token) Delete(label, class string) {
+	k.t.Helper()
+	k.Tool("--delete-object", "--type", class, "--label", label)
+}
+
+// Unmount takes the token's files away until the returned function is called.
+func (k *Token) Unmount() (mount func()) {
+	must(k.t, os.Rename(k.storage, k.path("unmounted")))
+	return func() { must(k.t, os.Rename(k.path("unmounted"), k.storage)) }
+}
+
+// SavePIN replaces the content of the PIN file.
+func (k *Token) SavePIN(pin string) { k.write("pin", pin) }
+
+// Inject turns a fault on.
+func (k *Token) Inject(fault string) { k.write(fault, "on") }
+
+// Clear turns a fault off, or forgets the occurrences of an event.
+func (k *Token) Clear(name string) { must(k.t, os.Remove(k.path(name))) }
+
+// Events returns the process ID for each occurrence of "starts", "hangs", or "wrong-pins".
+func (k *Token) Events(name string) (pids []int) {
+	text, _ := os.ReadFile(k.path(name)) // there is no file before the first occurrence
+	for line := range strings.FieldsSeq(string(text)) {
+		pid, err := strconv.Atoi(line)
+		must(k.t, err)
+		pids = append(pids, pid)
+	}
+	return pids
+}
+
+func (k *Token) setting() string { return "SOFTHSM2_CONF=" + k.path("softhsm2.conf") }
+
+func (k *Token) path(name string) string { return filepath.Join(k.dir, name) }
+
+func (k *Token) write(name, line string) {
+	must(k.t, os.WriteFile(k.path(name), []byte(line+"\n"), 0o600))
+}
+
+func run(t testing.TB, program string, args ...string) {
+	t.Helper()
+	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
+		t.Fatalf("%s %q: %v\n%s", program, args, err, out)
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
