@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -30,7 +31,7 @@ func TestCompression(t *testing.T) {
 	plain, err := os.ReadFile(logPath(l))
 	must(t, err)
 	mustRotate(t, l)
-	eventually(t, "the plain file goes", func() bool { return !l.archive.dir.has(segmentName(1, plainSuffix)) })
+	poll.Eventually(t, "the plain file goes", func() bool { return !l.archive.dir.has(segmentName(1, plainSuffix)) })
 	if out, err := exec.Command("gzip", "-dc", segmentPath(l, 1, gzipSuffix)).Output(); err != nil || !bytes.Equal(out, plain) {
 		t.Errorf("gzip reads %d of %d bytes: %v", len(out), len(plain), err)
 	}
@@ -157,7 +158,7 @@ func TestPruningFreesAFullDisk(t *testing.T) {
 	fill(t, mount)
 	fillSlack(t, l)
 	archiveNow(t, l)
-	eventually(t, "service resumes", func() bool { return l.Err() == nil })
+	poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 	if pruned := find(readDir(t, logDir(l)), opPrune); len(pruned) != 1 || !pruned[0].Late {
 		t.Errorf("%+v", pruned)
 	}

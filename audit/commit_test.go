@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Every acknowledged record is in the file exactly once, and the records of one Append are
@@ -99,7 +101,7 @@ func gather(t *testing.T, l *Log, n int) <-chan error {
 	for range n {
 		go func() { errs <- l.Append(&Record{RequestID: "gathered"}) }()
 	}
-	eventually(t, "records gathered", func() bool {
+	poll.Eventually(t, "records gathered", func() bool {
 		l.journal.mu.Lock()
 		defer l.journal.mu.Unlock()
 		return l.journal.n == n
@@ -155,7 +157,7 @@ func TestCloseWaits(t *testing.T) {
 	errs := gather(t, l, 3)
 	closed := make(chan error, 1)
 	go func() { closed <- l.Close() }()
-	eventually(t, "Close refuses new records", func() bool { return errors.Is(l.Err(), ErrClosed) })
+	poll.Eventually(t, "Close refuses new records", func() bool { return errors.Is(l.Err(), ErrClosed) })
 	select {
 	case err := <-closed:
 		t.Errorf("Close did not wait: %v", err)

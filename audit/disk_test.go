@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -104,10 +105,10 @@ func TestDiskFullUnderLoad(t *testing.T) {
 			}
 			for round := range 2 {
 				free := fill(t, mount)
-				eventually(t, "the disk is full", func() bool { return errors.Is(l.Err(), errFull) })
+				poll.Eventually(t, "the disk is full", func() bool { return errors.Is(l.Err(), errFull) })
 				l.AppendLate(&Record{Operation: "sys/seal", RequestID: fmt.Sprint("late", round)})
 				free()
-				eventually(t, "service resumes", func() bool { return l.Err() == nil })
+				poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 			}
 			close(stop)
 			wg.Wait()
@@ -161,7 +162,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 	}
 	mustRefuse(t, l, errFull)
 	free()
-	eventually(t, "service resumes", func() bool { return l.Err() == nil })
+	poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 	opens := find(withGaps(t, dir), "audit/open")
 	if len(opens) != 2 || opens[1].Fields["torn_bytes"] == "" {
 		t.Errorf("starts recorded: %+v", opens)
@@ -259,9 +260,9 @@ func TestRecoveryFails(t *testing.T) {
 		}
 	}
 	// Poll, because LatePending drops briefly during each recovery attempt.
-	eventually(t, "all late records wait again", func() bool { return l.Stats().LatePending == n })
+	poll.Eventually(t, "all late records wait again", func() bool { return l.Stats().LatePending == n })
 	resize(t, mount, "16m")
-	eventually(t, "service resumes", func() bool { return l.Err() == nil })
+	poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 	resumed(t, l, refused)
 	for i, r := range find(readLog(t, logPath(l)), "sys/seal") {
 		if r.Items != i || !r.Late {

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // flooded opens a log with a fake clock.
@@ -45,7 +47,7 @@ func TestRefuseOneSource(t *testing.T) {
 			l.Refuse(refusal(i), "192.0.2.1")
 		}
 		l.tick(c.Now())
-		eventually(t, "records and count", func() bool {
+		poll.Eventually(t, "records and count", func() bool {
 			single, counted, _ := loggedRefusals(t, l)
 			l.tick(c.Now())
 			return single == 10*(second+1) && counted >= int64(990*second)

@@ -86,17 +86,6 @@ func find(recs []Parsed, operation string) []Parsed {
 	return out
 }
 
-// eventually polls until cond is true.
-func eventually(t testing.TB, desc string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !cond(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("never happened: %s", desc)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-}
-
 // clock is a fake clock.
 type clock struct {
 	mu  sync.Mutex

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/signet-kms/signet/audit/internal/jsonl"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // lastHeader returns the fields of the last segment header in recs.
@@ -226,7 +227,7 @@ func TestARotationFails(t *testing.T) {
 		must(t, os.Truncate(logPath(l), 0))
 		mustRefuse(t, l, ErrUnavailable)
 		must(t, os.Rename(filepath.Join(logDir(l), obstacle), filepath.Join(logDir(l), "gone")))
-		eventually(t, "service resumes", func() bool { return l.Err() == nil })
+		poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 		if recs := readDir(t, logDir(l)); len(find(recs, "kept")) != 1 || len(find(recs, "")) != 0 {
 			t.Errorf("%s: %+v", obstacle, recs)
 		}
@@ -242,7 +243,7 @@ func TestMovedOnAFullDisk(t *testing.T) {
 	must(t, os.Rename(logPath(l), logPath(l)+".1"))
 	mustRefuse(t, l, errFull)
 	free()
-	eventually(t, "service resumes", func() bool { return l.Err() == nil })
+	poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 	readDir(t, logDir(l))
 	readDir(t, logDir(l), logPath(l)+".1")
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // declareStall lets the watchdog's time pass.
@@ -139,12 +141,12 @@ func TestStallNamesRecordsThatItCannotRollBack(t *testing.T) {
 
 	result := make(chan error, 1)
 	go func() { result <- l.Append(&Record{}) }()
-	eventually(t, "the next segment exists", func() bool { return l.archive.dir.has(fileName) })
+	poll.Eventually(t, "the next segment exists", func() bool { return l.archive.dir.has(fileName) })
 	declareStall(l)
 	wantStalled(t, "the Append whose write hangs", <-result)
 
 	release()
-	eventually(t, "the log recovers", func() bool {
+	poll.Eventually(t, "the log recovers", func() bool {
 		l.journal.recover()
 		return l.Err() == nil
 	})
@@ -161,7 +163,7 @@ func TestStalledRotationAcknowledgesCommittedRecords(t *testing.T) {
 
 	result := make(chan error, 1)
 	go func() { result <- l.Append(&Record{}) }()
-	eventually(t, "the record is committed", func() bool { return l.Committed() == 2 })
+	poll.Eventually(t, "the record is committed", func() bool { return l.Committed() == 2 })
 	declareStall(l)
 
 	if err := <-result; err != nil {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // mustRefuse checks that appends fail for the given reason and that the error contains no path.
@@ -25,7 +27,7 @@ func mustRefuse(t *testing.T, l *Log, reason error) {
 // written.
 func resumed(t *testing.T, l *Log, refused int64) {
 	t.Helper()
-	eventually(t, "service resumes", func() bool { return l.Err() == nil })
+	poll.Eventually(t, "service resumes", func() bool { return l.Err() == nil })
 	mustAppend(t, l, &Record{RequestID: "after"})
 	recs := readLog(t, logPath(l))
 	notices := find(recs, "audit/resumed")
@@ -51,7 +53,7 @@ func TestLogDirectoryMovedAway(t *testing.T) {
 			l := mustOpen(t, Options{Durability: d})
 			takeAway(t, l)
 			if d == DurabilitySync {
-				eventually(t, "Err says that it is gone", func() bool { return errors.Is(l.Err(), errDirectory) })
+				poll.Eventually(t, "Err says that it is gone", func() bool { return errors.Is(l.Err(), errDirectory) })
 			}
 			mustRefuse(t, l, errDirectory)
 			must(t, os.Mkdir(logDir(l), 0o700))

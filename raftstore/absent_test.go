@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Raft lengthens its pause with each failure that it sees, so it must see none while a follower is away.
@@ -47,7 +49,7 @@ func TestFailureIsHeldBackWhileAFollowerIsAway(t *testing.T) {
 			case <-time.After(10 * absentPoll):
 			}
 			end(c)
-			waitFor(t, "raft sees both failures", func() bool { return len(failed) == 2 })
+			poll.Eventually(t, "raft sees both failures", func() bool { return len(failed) == 2 })
 		})
 	}
 }

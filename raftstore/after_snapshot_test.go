@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The first AppendEntries after a snapshot refers to a previous entry that exists only in the
@@ -38,5 +40,5 @@ func TestFirstAppendAfterSnapshotCanBeResent(t *testing.T) {
 			t.Fatalf("append %d: success is %v", i, answer.Success)
 		}
 	}
-	waitFor(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two"}) })
+	poll.Eventually(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two"}) })
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestAppendLimitFollowsTheLink(t *testing.T) {
@@ -81,7 +83,7 @@ func lagBehind(t *testing.T, entries []string) (*heldAppends, *recorder) {
 	must(t, leader.raft.Load().DemoteVoter("node1", 0, 0).Error())
 	propose(t, leader, "first")
 	c.waitApplied("first")
-	waitFor(t, "the leader has the replica's response", func() bool { return leader.appends.compactable(leader.LastIndex()+1) < leader.LastIndex() })
+	poll.Eventually(t, "the leader has the replica's response", func() bool { return leader.appends.compactable(leader.LastIndex()+1) < leader.LastIndex() })
 
 	disk := &heldAppends{resume: make(chan struct{})}
 	resume := sync.OnceFunc(func() { close(disk.resume) })

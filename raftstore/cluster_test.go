@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // memCluster is three nodes connected by in-memory transports, for tests that need a real loss of
@@ -85,7 +87,7 @@ func TestLeadershipLost(t *testing.T) {
 	propose(t, old, "together")
 	ctx := testContext(t)
 	for _, b := range c.machines { // a node that has applied both entries also has the cluster configuration, which it needs to vote
-		waitFor(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "together"}) })
+		poll.Eventually(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "together"}) })
 	}
 
 	_, err := c.stores[1].Propose(ctx, []byte("to a follower"))
@@ -102,12 +104,12 @@ func TestLeadershipLost(t *testing.T) {
 	if errors.Is(err, ErrNotProposed) || errors.Is(err, ErrNotLeader) {
 		t.Errorf("%v is also determinate", err)
 	}
-	waitFor(t, "the old leader steps down", func() bool { return !old.Leading() && old.LeaderSince().IsZero() })
+	poll.Eventually(t, "the old leader steps down", func() bool { return !old.Leading() && old.LeaderSince().IsZero() })
 	_, err = old.Propose(ctx, []byte("too late"))
 	wantErr(t, err, ErrNotLeader)
 
 	var leader *Store
-	waitFor(t, "the others elect one", func() bool {
+	poll.Eventually(t, "the others elect one", func() bool {
 		i := slices.IndexFunc(c.stores[1:], (*Store).Leading)
 		if i >= 0 {
 			leader = c.stores[1+i]
@@ -119,7 +121,7 @@ func TestLeadershipLost(t *testing.T) {
 	c.join(true)
 	want := []string{"alone", "together", "without it"}
 	for i, b := range c.machines {
-		waitFor(t, fmt.Sprintf("node%d has all", i), func() bool { return slices.Equal(b.read(), want) })
+		poll.Eventually(t, fmt.Sprintf("node%d has all", i), func() bool { return slices.Equal(b.read(), want) })
 	}
 	if old.Err() != nil {
 		t.Error(old.Err())
@@ -132,7 +134,7 @@ func TestSnapshotReachesFollowers(t *testing.T) {
 	c := newMemCluster(t)
 	propose(t, c.stores[0], "tail")
 	for i, b := range c.machines {
-		waitFor(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "tail"}) })
+		poll.Eventually(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "tail"}) })
 		if _, restores := b.count(); i > 0 && restores != 1 {
 			t.Errorf("node%d restored %d times", i, restores)
 		}

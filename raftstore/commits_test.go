@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // With a one-hour CommitTimeout and no further appends, only commitNotifier can tell the followers
@@ -20,7 +22,7 @@ func TestFollowersAreNotifiedOfCommits(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, b := range c.machines {
-			waitFor(t, "a node applies "+entry, func() bool {
+			poll.Eventually(t, "a node applies "+entry, func() bool {
 				read := b.read()
 				return len(read) > 0 && read[len(read)-1] == entry
 			})

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // slowRead holds back the result of one entry's read for raft's replication, as a slow disk does.
@@ -57,8 +59,8 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	for range 200 { // more than the cache holds
 		old.Enqueue([]byte("uncommitted"))
 	}
-	waitFor(t, "node0 reads for all three", func() bool { return disk.waiting.Load() == 3 })
-	waitFor(t, "node0 steps down", func() bool { return !old.Leading() })
+	poll.Eventually(t, "node0 reads for all three", func() bool { return disk.waiting.Load() == 3 })
+	poll.Eventually(t, "node0 steps down", func() bool { return !old.Leading() })
 
 	// The other voters elect a leader, which overwrites node0's log. They cannot reach node3 yet.
 	for i := 1; i <= 2; i++ {
@@ -67,13 +69,13 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	}
 	must(t, c.stores[1].SetMemberList(c.memberList))
 	must(t, c.stores[2].SetMemberList(c.memberList))
-	waitFor(t, "a new leader", func() bool { return c.stores[1].Leading() || c.stores[2].Leading() })
+	poll.Eventually(t, "a new leader", func() bool { return c.stores[1].Leading() || c.stores[2].Leading() })
 	second, third := c.stores[1], c.stores[2]
 	if third.Leading() {
 		second, third = third, second
 	}
 	propose(t, second, slices.Repeat([]string{"committed"}, 70)...)
-	waitFor(t, "node0 follows", func() bool { return len(c.machines[0].read()) == 71 })
+	poll.Eventually(t, "node0 follows", func() bool { return len(c.machines[0].read()) == 71 })
 
 	// node0's read returns, and its request reaches the replica, which is still in the old term.
 	c.open(3)
@@ -88,10 +90,10 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	}
 
 	must(t, second.TransferLeadership(testContext(t), third.identity.NodeID))
-	waitFor(t, "the next leader", third.Leading)
+	poll.Eventually(t, "the next leader", third.Leading)
 	c.publishMemberList()
 	propose(t, third, "last")
-	waitFor(t, "node3 catches up", func() bool { return slices.Contains(c.machines[3].read(), "last") })
+	poll.Eventually(t, "node3 catches up", func() bool { return slices.Contains(c.machines[3].read(), "last") })
 	if got := c.machines[3].read(); slices.Contains(got, "uncommitted") {
 		t.Errorf("node3 applied %q, the leader %q", got[:3], c.machines[0].read()[:3])
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -26,7 +27,7 @@ func freezeLog(t *testing.T, s *Store) (thaw func()) {
 func skipToStall(t *testing.T, s *Store) {
 	t.Helper()
 	progress := &s.logStore.progress
-	waitFor(t, "a write is pending", func() bool { return progress.waited() > 0 })
+	poll.Eventually(t, "a write is pending", func() bool { return progress.waited() > 0 })
 
 	progress.mu.Lock()
 	defer progress.mu.Unlock()
@@ -47,10 +48,10 @@ func TestStalledLeaderGivesWay(t *testing.T) {
 	thaw := freezeLog(t, old)
 	stuck := old.Enqueue([]byte("stuck"))
 	skipToStall(t, old)
-	waitFor(t, "another voter commits an entry", func() bool {
+	poll.Eventually(t, "another voter commits an entry", func() bool {
 		return slices.ContainsFunc(c.stores[1:], func(s *Store) bool { return s.Barrier(t.Context()) == nil })
 	})
-	waitFor(t, "the old leader knows that it was replaced", func() bool { return !old.Leading() })
+	poll.Eventually(t, "the old leader knows that it was replaced", func() bool { return !old.Leading() })
 	if id, _ := old.Leader(); id != "" {
 		t.Errorf("the old leader names %s as the leader", id)
 	}
@@ -58,7 +59,7 @@ func TestStalledLeaderGivesWay(t *testing.T) {
 	thaw()
 	_, err := stuck.Wait(testContext(t))
 	wantErr(t, err, ErrUnknownOutcome)
-	waitFor(t, "the old leader catches up", func() bool { return old.Indexes().Applied == c.stores[1].LastIndex() })
+	poll.Eventually(t, "the old leader catches up", func() bool { return old.Indexes().Applied == c.stores[1].LastIndex() })
 	c.waitApplied("before")
 }
 
@@ -77,7 +78,7 @@ func TestStalledLeaderGivesWayAfterAFailedElection(t *testing.T) {
 	skipToStall(t, old)
 	old.leader.deposed.Store(old.Term())
 
-	waitFor(t, "another voter leads", func() bool { return slices.ContainsFunc(c.stores[1:], (*Store).Leading) })
+	poll.Eventually(t, "another voter leads", func() bool { return slices.ContainsFunc(c.stores[1:], (*Store).Leading) })
 }
 
 func TestStalledLogRejectsWorkUntilTheDiskResponds(t *testing.T) {
@@ -117,7 +118,7 @@ func TestDiskTestNoticesAHungDiskAndKeepsTheLogIntact(t *testing.T) {
 		t.Error("a hung disk passed the test")
 	}
 	thaw()
-	waitFor(t, "the disk passes the test", func() bool { return s.testDisk().Writable })
+	poll.Eventually(t, "the disk passes the test", func() bool { return s.testDisk().Writable })
 	closeStore(t, s)
 
 	machine := newRecorder()
@@ -174,7 +175,7 @@ func TestDetachedLogRejectsWorkUntilItIsBack(t *testing.T) {
 	wantErr(t, (&transport{store: s}).RequestPreVote("other", "other", nil, nil), ErrLogDetached)
 
 	must(t, os.Rename(log.path+".moved", log.path))
-	waitFor(t, "the store notices", func() bool { return s.LogFault() == nil })
+	poll.Eventually(t, "the store notices", func() bool { return s.LogFault() == nil })
 	propose(t, s, "after")
 }
 

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // When a node installs a snapshot, raft keeps the tail of its old log. Those entries are older than
@@ -20,7 +22,7 @@ func (c *mesh) catchUpBySnapshot(i int) {
 	c.admit(i)
 	must(c.t, c.stores[i].SetMemberList(c.memberList))
 	must(c.t, c.stores[0].SetMemberList(c.memberList))
-	waitFor(c.t, "it has the snapshot", func() bool { return slices.Equal(c.machines[i].read(), c.machines[0].read()) })
+	poll.Eventually(c.t, "it has the snapshot", func() bool { return slices.Equal(c.machines[i].read(), c.machines[0].read()) })
 }
 
 // leaveUncommitted appends entries to the log of a stopped node.
@@ -91,7 +93,7 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	propose(t, c.stores[0], "after")
 	c.waitApplied(c.machines[0].read()...)
 	must(t, c.stores[0].TransferLeadership(testContext(t), "node2"))
-	waitFor(t, "node2 leads", c.stores[2].Leading)
+	poll.Eventually(t, "node2 leads", c.stores[2].Leading)
 
 	b := &onlyCommitted{newRecorder(), t}
 	s, err := Open(Options{Dir: t.TempDir(), NodeID: "node3", Listen: "127.0.0.1:0"}, b)
@@ -102,7 +104,7 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	c.publishMemberList()
 	must(t, c.stores[2].AddReplica(testContext(t), "node3"))
 	must(t, s.Join(c.memberList, c.ca.sign(t, "node3", s.identity.Public)))
-	waitFor(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.machines[0].read()) })
+	poll.Eventually(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.machines[0].read()) })
 }
 
 // A follower's uncommitted entries may extend past a snapshot that it installs. The follower must
@@ -115,9 +117,9 @@ func TestFollowerWithStaleEntriesPastSnapshot(t *testing.T) {
 	must(t, c.stores[2].Close())
 	c.leaveUncommitted(2, 40)
 	must(t, c.stores[0].TransferLeadership(testContext(t), "node1")) // transfer leadership away and back to advance the term
-	waitFor(t, "node1 leads", c.stores[1].Leading)
+	poll.Eventually(t, "node1 leads", c.stores[1].Leading)
 	must(t, c.stores[1].TransferLeadership(testContext(t), "node0"))
-	waitFor(t, "node0 leads", c.stores[0].Leading)
+	poll.Eventually(t, "node0 leads", c.stores[0].Leading)
 	propose(t, c.stores[0], "two")
 	c.catchUpBySnapshot(2)
 	propose(t, c.stores[0], "after")

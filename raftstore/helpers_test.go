@@ -213,12 +213,3 @@ func must(t testing.TB, err error) {
 		t.Fatal(err)
 	}
 }
-
-func waitFor(t testing.TB, desc string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !cond(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting until " + desc)
-		}
-	}
-}

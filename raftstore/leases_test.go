@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -63,7 +64,7 @@ func leased(t *testing.T, n int) (*mesh, []*fakeState) {
 	}
 	must(t, c.stores[0].Leases().StartGranting(term(t, c.stores[0]), 10, n == 1))
 	for i, s := range c.stores {
-		waitFor(t, fmt.Sprintf("node%d has a lease", i), func() bool { return s.Leases().Valid(states[i].at()) == nil })
+		poll.Eventually(t, fmt.Sprintf("node%d has a lease", i), func() bool { return s.Leases().Valid(states[i].at()) == nil })
 	}
 	return c, states
 }
@@ -104,7 +105,7 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 	if took := <-ended; took > 2*time.Second {
 		t.Errorf("the barrier took %v, though all reported", took)
 	}
-	waitFor(t, "an old state is refused", func() bool { return errors.Is(c.stores[2].Leases().Valid(29), ErrBehind) })
+	poll.Eventually(t, "an old state is refused", func() bool { return errors.Is(c.stores[2].Leases().Valid(29), ErrBehind) })
 }
 
 // A revocation barrier finishes despite an unreachable node. Without a majority all serving leases
@@ -121,7 +122,7 @@ func TestLeasesEndWithoutAMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, c.stores[2].Close())
-	waitFor(t, "the last node stops serving", func() bool { return c.stores[0].Leases().Valid(20) != nil && !c.stores[0].Leases().Held() })
+	poll.Eventually(t, "the last node stops serving", func() bool { return c.stores[0].Leases().Valid(20) != nil && !c.stores[0].Leases().Held() })
 	if _, err := c.stores[0].Leases().Fence(testContext(t)); err == nil {
 		t.Error("Fence succeeded without a majority")
 	}
@@ -132,7 +133,7 @@ func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 	t.Parallel()
 	c, states := leased(t, 3)
 	must(t, c.stores[0].TransferLeadership(testContext(t), "node1"))
-	waitFor(t, "node1 leads", c.stores[1].Leading)
+	poll.Eventually(t, "node1 leads", c.stores[1].Leading)
 	c.stores[0].Leases().StopGranting()
 	for _, s := range states {
 		s.set(20)
@@ -144,7 +145,7 @@ func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 		t.Errorf("the barrier took %v, %v", took, err)
 	}
 	for i, s := range c.stores {
-		waitFor(t, fmt.Sprintf("node%d serves under the new leader", i), func() bool { return s.Leases().Valid(20) == nil })
+		poll.Eventually(t, fmt.Sprintf("node%d serves under the new leader", i), func() bool { return s.Leases().Valid(20) == nil })
 	}
 }
 
@@ -189,7 +190,7 @@ func TestLeaseNeedsQuorumConfirmation(t *testing.T) {
 	c, states := leased(t, 3)
 	leader := c.stores[0]
 	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // fail peer requests, but not raft's own RPCs
-	waitFor(t, "the leader stops serving", func() bool { return leader.Leases().Valid(states[0].at()) != nil })
+	poll.Eventually(t, "the leader stops serving", func() bool { return leader.Leases().Valid(states[0].at()) != nil })
 	if _, leads := leader.LeadingTerm(); !leads {
 		t.Fatal("leadership was lost, so the test is inconclusive")
 	}
@@ -198,7 +199,7 @@ func TestLeaseNeedsQuorumConfirmation(t *testing.T) {
 	}
 	l := leader.Leases()
 	l.StopServing()
-	waitFor(t, "no request is under way any more", func() bool {
+	poll.Eventually(t, "no request is under way any more", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.inFlight == nil

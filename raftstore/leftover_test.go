@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // newScripted returns a two-node cluster and node0's transport, through which the test sends RPCs
@@ -62,7 +64,7 @@ func TestStaleFollowerEntriesAreNotCommitted(t *testing.T) {
 				}
 			}
 			want := []string{"one", "two", "three"}
-			waitFor(t, "the follower applies the committed entries", func() bool { return len(c.machines[1].read()) >= len(want) })
+			poll.Eventually(t, "the follower applies the committed entries", func() bool { return len(c.machines[1].read()) >= len(want) })
 			if got := c.machines[1].read(); !slices.Equal(got, want) || follower.Err() != nil {
 				t.Errorf("applied %q, %v", got, follower.Err())
 			}
@@ -103,7 +105,7 @@ func TestNodeRestartsAfterApplyingUncommittedEntry(t *testing.T) {
 	if err := leader.sendAppend("node1", "node1", committed, &answer); err != nil || !answer.Success {
 		t.Fatalf("%+v, %v; the node says %v", answer, err, c.stores[1].Err())
 	}
-	waitFor(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
+	poll.Eventually(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
 }
 
 // The leader never sends a commit index beyond the last entry that the request covers. Followers on

@@ -4,6 +4,8 @@ import (
 	"runtime"
 	"testing"
 	"weak"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // largeResults is a state machine that allocates a new result for each entry, as the one in package
@@ -21,7 +23,7 @@ func TestTheLogCacheKeepsNoResultAlive(t *testing.T) {
 	}
 	kept := weak.Make(result.(*[1024]byte))
 	propose(t, s, "second")
-	waitFor(t, "the first result is collected", func() bool {
+	poll.Eventually(t, "the first result is collected", func() bool {
 		runtime.GC()
 		return kept.Value() == nil
 	})

@@ -10,6 +10,8 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // testCA signs the TLS certificates of cluster members. In production, package kms does that.
@@ -73,7 +75,7 @@ func newMeshWith(t testing.TB, n int, o Options) *mesh {
 	for i := 1; i < n; i++ {
 		c.join(i)
 		// The leader would step down if it had not heard from a new voter within its lease.
-		waitFor(t, "the replica answers the leader", func() bool { return !c.stores[i].LastContact().IsZero() })
+		poll.Eventually(t, "the replica answers the leader", func() bool { return !c.stores[i].LastContact().IsZero() })
 		must(t, first.Promote(testContext(t), fmt.Sprint("node", i)))
 	}
 	return c
@@ -117,6 +119,6 @@ func (c *mesh) join(i int) {
 func (c *mesh) waitApplied(want ...string) {
 	c.t.Helper()
 	for i, b := range c.machines {
-		waitFor(c.t, fmt.Sprintf("node%d has %q", i, want), func() bool { return slices.Equal(b.read(), want) })
+		poll.Eventually(c.t, fmt.Sprintf("node%d has %q", i, want), func() bool { return slices.Equal(b.read(), want) })
 	}
 }

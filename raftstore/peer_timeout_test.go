@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A request that timed out must not be delivered when the network recovers. Its caller was told
@@ -39,7 +41,7 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	network.stall()
 	wantErr(t, ask(time.Second), ErrNoAnswer)
 	network.resume()
-	waitFor(t, "the connection has ended", func() bool { return network.ended.Load() > 0 })
+	poll.Eventually(t, "the connection has ended", func() bool { return network.ended.Load() > 0 })
 	time.Sleep(100 * time.Millisecond)
 	if n := received.Load(); n != 1 {
 		t.Errorf("the request that timed out was delivered all the same: the handler had %d requests", n)

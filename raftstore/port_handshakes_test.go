@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Idle unauthenticated connections cannot lock out a member, even one on the same host.
@@ -22,7 +24,7 @@ func TestIdleHandshakesDoNotLockOutMembers(t *testing.T) {
 		t.Fatalf("a member is kept out, after %v: %v", time.Since(began), err)
 	}
 	_ = conn.Close()
-	waitFor(t, "no more than are allowed wait", func() bool {
+	poll.Eventually(t, "no more than are allowed wait", func() bool {
 		g := &c.stores[0].port.handshakes
 		g.mu.Lock()
 		defer g.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -73,7 +74,7 @@ func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	must(t, c.stores[0].SetMemberList(c.memberList))
 	must(t, c.stores[1].SetMemberList(c.memberList))
 	c.open(2)
-	waitFor(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
+	poll.Eventually(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
 	if c.stores[0].RefusedByPeers() || c.stores[1].RefusedByPeers() {
 		t.Error("a remaining member reports that it was refused")
 	}

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -42,7 +43,7 @@ func TestNodesJoinOverTheClusterPort(t *testing.T) {
 	c.waitApplied("over sockets", "moved")
 
 	must(t, c.stores[0].TransferLeadership(testContext(t), "node2"))
-	waitFor(t, "node2 leads", c.stores[2].Leading)
+	poll.Eventually(t, "node2 leads", c.stores[2].Leading)
 	propose(t, c.stores[2], "by another")
 	c.waitApplied("over sockets", "moved", "by another")
 }
@@ -199,7 +200,7 @@ func TestRemovedNodeIsDisconnected(t *testing.T) {
 	c.memberList = c.memberList.With(gone)
 	must(t, c.stores[0].SetMemberList(c.memberList))
 	must(t, c.stores[1].SetMemberList(c.memberList))
-	waitFor(t, "its connections are closed", func() bool {
+	poll.Eventually(t, "its connections are closed", func() bool {
 		for _, s := range c.stores[:2] {
 			s.port.mu.Lock()
 			open := len(slices.Collect(func(yield func(int) bool) {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func isOld(data []byte) bool { return bytes.HasPrefix(data, []byte("old")) }
@@ -82,12 +84,12 @@ func TestAppendIsResentAfterPurge(t *testing.T) {
 		return answer.Success
 	}
 	accepts(appendOf(5, 0, 0, 3, "old-1", "old-2", "three"))
-	waitFor(t, "three entries", func() bool { return len(c.machines[1].read()) == 3 })
+	poll.Eventually(t, "three entries", func() bool { return len(c.machines[1].read()) == 3 })
 	must(t, follower.Purge(testContext(t), 1, isOld))
 	if !accepts(appendOf(5, 1, 5, 2, "old-2")) || !accepts(appendOf(5, 1, 5, 4, "old-2", "three", "four")) {
 		t.Fatal("the resent append is rejected")
 	}
-	waitFor(t, "four entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"old-1", "old-2", "three", "four"}) })
+	poll.Eventually(t, "four entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"old-1", "old-2", "three", "four"}) })
 	var answer raft.InstallSnapshotResponse
 	older := &raft.InstallSnapshotRequest{RPCHeader: appendOf(5, 0, 0, 0).RPCHeader, Term: 5, LastLogIndex: 3, LastLogTerm: 5, Size: 4}
 	if err := leader.InstallSnapshot("node1", "node1", older, &answer, strings.NewReader("data")); err != nil || !answer.Success || len(c.machines[1].read()) != 4 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/test/harness/link"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // BenchmarkDistantReplica writes entries of the size of a new token at a fixed rate for 15 seconds, to a leader whose replica
@@ -53,5 +54,5 @@ func moveAway(c *mesh, i int, roundTrip time.Duration) {
 	member.Address = l.Address()
 	c.memberList = c.memberList.With(member)
 	c.publishMemberList()
-	waitFor(c.t, "the leader reaches the node", func() bool { return !c.stores[i].LastContact().IsZero() })
+	poll.Eventually(c.t, "the leader reaches the node", func() bool { return !c.stores[i].LastContact().IsZero() })
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The first node is replaced, and its successor has only the start of the log, in which its id is the
@@ -15,7 +17,7 @@ func TestSuccessorStartsNoElectionOnAnOldLog(t *testing.T) {
 	must(t, c.stores[0].logStore.GetLog(1, &first))
 	closeStore(t, c.stores[0])
 	var leader *Store
-	waitFor(t, "the others remove node0", func() bool {
+	poll.Eventually(t, "the others remove node0", func() bool {
 		for _, s := range c.stores[1:] {
 			if s.Leading() && s.Remove(testContext(t), "node0") == nil {
 				leader = s
@@ -44,10 +46,10 @@ func TestSuccessorStartsNoElectionOnAnOldLog(t *testing.T) {
 
 	c.admit(0) // it has another port now
 	c.publishMemberList()
-	waitFor(t, "the successor is added", func() bool {
+	poll.Eventually(t, "the successor is added", func() bool {
 		return c.stores[1].AddReplica(testContext(t), "node0") == nil || c.stores[2].AddReplica(testContext(t), "node0") == nil
 	})
-	waitFor(t, "the successor has the usual timeout", func() bool { return timeout() == successor.opts.heartbeat() })
+	poll.Eventually(t, "the successor has the usual timeout", func() bool { return timeout() == successor.opts.heartbeat() })
 	if successor.LastIndex() < removal {
 		t.Errorf("its log ends at %d, before the removal at %d", successor.LastIndex(), removal)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/test/harness/link"
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -36,7 +37,7 @@ func linkedReplica(t *testing.T, o Options) (*mesh, *link.Link) {
 	c.join(1)
 	propose(t, c.stores[0], "before")
 	c.waitApplied("before")
-	waitFor(t, "a heartbeat is answered", func() bool {
+	poll.Eventually(t, "a heartbeat is answered", func() bool {
 		answers, _ := c.stores[0].transport.(*transport).absent.state("node1")
 		return answers > 0
 	})
@@ -101,7 +102,7 @@ func TestSilentRaftConnectionsAreClosed(t *testing.T) {
 		ended <- err
 	}()
 	propose(t, c.stores[0], "after")
-	waitFor(t, "the connection is closed", func() bool { return len(ended) == 1 })
+	poll.Eventually(t, "the connection is closed", func() bool { return len(ended) == 1 })
 	if err := <-ended; !errors.Is(err, net.ErrClosed) {
 		t.Errorf("this node did not close the connection: %v", err)
 	}
@@ -124,7 +125,7 @@ func TestSlowLinkIsNotTakenForSilent(t *testing.T) {
 	c.waitApplied("before", "after")
 	absent := &c.stores[0].transport.(*transport).absent
 	before, _ := absent.state("node1")
-	waitFor(t, "more heartbeats are answered", func() bool {
+	poll.Eventually(t, "more heartbeats are answered", func() bool {
 		answers, _ := absent.state("node1")
 		return answers >= before+2
 	})
@@ -150,7 +151,7 @@ func TestFollowerAbandonsASilentSnapshot(t *testing.T) {
 		data := io.MultiReader(bytes.NewReader(make([]byte, 1<<20)), rest)
 		_ = leader.transport.(*transport).NetworkTransport.InstallSnapshot("node1", "node1", request, new(raft.InstallSnapshotResponse), data)
 	}()
-	waitFor(t, "the follower receives the snapshot", func() bool {
+	poll.Eventually(t, "the follower receives the snapshot", func() bool {
 		begun, _ := filepath.Glob(filepath.Join(c.dirs[1], "snapshots", "*"))
 		return len(begun) > 0
 	})

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestSnapshotThreshold(t *testing.T) {
@@ -36,7 +38,7 @@ func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
 		time.Sleep(10 * time.Millisecond) // let the first snapshot happen as soon as it is due
 	}
 	least := uint64(12 * 16384 / typicalEntrySize) // the snapshot threshold grows with the last snapshot's size, which is at least 12 of the 16 KiB entries
-	waitFor(t, "the next snapshot comes later", func() bool { return s.raft.Load().ReloadableConfig().SnapshotThreshold >= least })
+	poll.Eventually(t, "the next snapshot comes later", func() bool { return s.raft.Load().ReloadableConfig().SnapshotThreshold >= least })
 	closeStore(t, s)
 	s, err = Open(o, newRecorder())
 	must(t, err)
@@ -56,5 +58,5 @@ func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
 	for range 30 { // write a few entries that together are larger than the state
 		propose(t, s, strings.Repeat("z", 32768))
 	}
-	waitFor(t, "a snapshot comes once the log is as long as the state", func() bool { return s.Indexes().LastSnapshot != before })
+	poll.Eventually(t, "a snapshot comes once the log is as long as the state", func() bool { return s.Indexes().LastSnapshot != before })
 }

@@ -23,15 +23,6 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !cond(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("never happened: %s", what)
-		}
-	}
-}
-
 // buffer collects text from several goroutines.
 type buffer struct {
 	mu   sync.Mutex

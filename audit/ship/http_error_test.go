@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func secret(text string) func() (string, error) { return func() (string, error) { return text, nil } }
@@ -188,7 +189,7 @@ func TestConnectionErrorsNameTheSetting(t *testing.T) {
 					s.Target = scheme + s.Target
 				}
 				f.prepare(s)
-				eventually(t, "the error names the setting", func() bool { // a reset can overtake the receiver's answer
+				poll.Eventually(t, "the error names the setting", func() bool { // a reset can overtake the receiver's answer
 					err := f.drive()
 					return err != nil && strings.Contains(f.explainConnection(err).Error(), want)
 				})

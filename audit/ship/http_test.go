@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestTooLargeBatchesAreSplit(t *testing.T) {
@@ -45,7 +46,7 @@ func TestBatchesThatTimeOutAreSplit(t *testing.T) {
 			})
 			f.add(100, "k")
 			f.start(Sink{Kind: HTTP, Target: url, Timeout: time.Second})
-			eventually(t, "the sink catches up", func() bool { return f.lagRecords() == 0 })
+			poll.Eventually(t, "the sink catches up", func() bool { return f.lagRecords() == 0 })
 			equal(t, withoutRepeats(got.String()), f.text(1))
 		})
 	}
@@ -67,7 +68,7 @@ func TestRequestsShrinkForA429AndRecover(t *testing.T) {
 				})
 				f.add(300, "k")
 				f.prepare(Sink{Kind: kind, Target: url})
-				eventually(t, "the backlog arrives", func() bool { return f.drive() == nil })
+				poll.Eventually(t, "the backlog arrives", func() bool { return f.drive() == nil })
 				equal(t, strings.Count(got.String(), "transit/sign"), 300)
 
 				limit.Store(1 << 30)
@@ -156,7 +157,7 @@ func TestSkipGoesOnForExceptions(t *testing.T) {
 				between(f)
 			}
 			f.prepare(Sink{Kind: HTTP, Target: url, SkipRejected: true})
-			eventually(t, "the sink catches up", func() bool { return f.drive() == nil })
+			poll.Eventually(t, "the sink catches up", func() bool { return f.drive() == nil })
 			equal(t, f.lost[causeRejected].Load(), maxSkipped+2)
 		})
 	}
@@ -197,7 +198,7 @@ func TestRejectedRecord(t *testing.T) {
 	f.save()
 
 	f.start(Sink{Kind: HTTP, Target: url, SkipRejected: true})
-	eventually(t, "the sink catches up", func() bool { return f.lagRecords() == 0 })
+	poll.Eventually(t, "the sink catches up", func() bool { return f.lagRecords() == 0 })
 	equal(t, strings.Count(got.String(), "\n"), int(f.log.Committed()))
 	equal(t, strings.Count(got.String(), opRejected), 2) // the record, and the record of its loss
 	equal(t, f.lost[causeRejected].Load(), 2)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestBlockedAndClosedStdout(t *testing.T) {
@@ -24,7 +25,7 @@ func TestBlockedAndClosedStdout(t *testing.T) {
 	r := pipe()
 	fd := int(r.Fd())
 	f.start(Sink{Kind: Stdout})
-	eventually(t, "the sink blocks", func() bool { return unreadInPipe(fd) > pipeShare })
+	poll.Eventually(t, "the sink blocks", func() bool { return unreadInPipe(fd) > pipeShare })
 	f.shipper.Close()
 	f.shipper.running.Wait()
 	equal(t, unreadInPipe(fd) < 2*pipeShare, true) // the server's log still fits
@@ -38,7 +39,7 @@ func TestBlockedAndClosedStdout(t *testing.T) {
 	f.prepare(Sink{Kind: Stdout})
 	must(t, f.drive())
 	want := f.text(1)
-	eventually(t, "a new reader gets everything", func() bool { return got.String() == want })
+	poll.Eventually(t, "a new reader gets everything", func() bool { return got.String() == want })
 }
 
 func TestFileLeavesSpaceToTheLog(t *testing.T) {

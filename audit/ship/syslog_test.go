@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // syslogSink prepares a sink whose periods end only by endPeriod.
@@ -42,7 +43,7 @@ func TestSyslogConfirmsOnlyAfterTheReceiverOutlivesItsRead(t *testing.T) {
 	must(t, f.drive())
 	equal(t, f.confirmed.seq, 0)
 	accept().Close() // the receiver dies before it has stored the records
-	eventually(t, "an idle sink notices", func() bool { return f.drive() != nil })
+	poll.Eventually(t, "an idle sink notices", func() bool { return f.drive() != nil })
 
 	var got buffer
 	must(t, f.drive())
@@ -119,7 +120,7 @@ func (c withoutEOF) Read(p []byte) (n int, err error) {
 func TestTLSToAPlainReceiverNamesTheSetting(t *testing.T) {
 	f := setup(t, audit.Options{})
 	f.syslogSink(Sink{Timeout: time.Second, TLS: func() (*tls.Config, error) { return &tls.Config{}, nil }})
-	eventually(t, "the error names the setting", func() bool { // after a stall, the dial times out instead
+	poll.Eventually(t, "the error names the setting", func() bool { // after a stall, the dial times out instead
 		err := f.drive()
 		return err != nil && strings.Contains(err.Error(), "tls_disable = true")
 	})

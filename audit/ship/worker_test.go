@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestStopFlushesAndRestartRepeatsNothing(t *testing.T) {
@@ -40,7 +41,7 @@ func TestStopDoesNotWaitForAHangingReceiver(t *testing.T) {
 	url, _ := serve(t, func(string, http.Header) (int, string) { <-t.Context().Done(); return 200, "" })
 	f.o.flush = time.Millisecond
 	f.start(Sink{Kind: HTTP, Target: url, Timeout: time.Hour})
-	eventually(t, "the lag shows", func() bool { return f.lagSeconds() > 0 })
+	poll.Eventually(t, "the lag shows", func() bool { return f.lagSeconds() > 0 })
 	f.shipper.Close()
 	f.shipper.running.Wait()
 	equal(t, f.saved.seq, 0)
@@ -98,7 +99,7 @@ func TestPrunedRecordsAreRecordedOnceWhileTheSinkIsDown(t *testing.T) {
 	f.add(5, "k")
 	_, err := f.log.Rotate("command")
 	must(t, err)
-	eventually(t, "pruning", func() bool { return f.log.Stats().Pruned == 1 })
+	poll.Eventually(t, "pruning", func() bool { return f.log.Stats().Pruned == 1 })
 	f.wantFailure("503")
 	f.wantFailure("503")
 	equal(t, f.lost[audit.HolePruned].Load(), 7)
@@ -118,7 +119,7 @@ func TestDamagedSegmentIsRecordedAndPassed(t *testing.T) {
 	_, err := f.log.Rotate("command")
 	must(t, err)
 	plain := filepath.Join(f.o.Audit.Dir, "audit-00000000000000000001.log")
-	eventually(t, "compression", func() bool { _, err := os.Stat(plain); return err != nil })
+	poll.Eventually(t, "compression", func() bool { _, err := os.Stat(plain); return err != nil })
 	must(t, os.Truncate(plain+".gz", 12))
 	url, got := serve(t, accept)
 	f.prepare(Sink{Kind: HTTP, Target: url})

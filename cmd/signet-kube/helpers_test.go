@@ -26,6 +26,7 @@ import (
 	kms "k8s.io/kms/apis/v2"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // TestMain lets the test binary stand in for the program, so that tests can run it as a process.
@@ -192,13 +193,7 @@ func (r *rig) await(path string, texts ...string) {
 
 func (r *rig) eventually(check func() error) {
 	r.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if err := check(); err == nil {
-			return
-		} else if time.Now().After(end) {
-			r.t.Fatal("timed out:", err)
-		}
-	}
+	poll.Succeeds(r.t, check)
 }
 
 func (r *rig) ctx() context.Context {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // path is the request path of all calls. Only policies depend on it.
@@ -83,11 +83,7 @@ func (f *fixture) serverLog() string {
 
 func (f *fixture) await(label string, done func() bool) {
 	f.T.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			f.T.Fatalf("timed out waiting until %s", label)
-		}
-	}
+	poll.Eventually(f.T, label, done)
 }
 
 func (f *fixture) unseal(shares []string) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // run is the state of a running scenario.
@@ -206,10 +207,8 @@ func (r *run) eventually(label string, is func() bool) {
 // before polls a condition, and fails the scenario if it is still false at the given time.
 func (r *run) before(end time.Time, label string, is func() bool) {
 	r.t.Helper()
-	for ; !is(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			r.t.Fatalf("timed out waiting until: %s\n%s", label, r.healthSummary())
-		}
+	if !poll.Within(time.Until(end), is) {
+		r.t.Fatalf("timed out waiting until: %s\n%s", label, r.healthSummary())
 	}
 }
 

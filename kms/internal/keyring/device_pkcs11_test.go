@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/device"
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
@@ -61,10 +62,8 @@ func withToken(t *testing.T, token *softhsm.Token, timeout time.Duration) device
 
 func (k deviceKeyring) await(what string, happened func() bool) {
 	k.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !happened(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			k.t.Fatalf("timed out waiting until %s; the status is %+v", what, k.devices.Status())
-		}
+	if !poll.Within(poll.Timeout, happened) {
+		k.t.Fatalf("timed out waiting until %s; the status is %+v", what, k.devices.Status())
 	}
 }
 

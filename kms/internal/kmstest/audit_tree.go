@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // AuditPath returns the path of a file in the audit directory.
@@ -71,12 +71,8 @@ func (n *Node) Checkpoint() *auditstate.Tree {
 	return t
 }
 
-// Eventually stops the test unless done reports true within two minutes.
+// Eventually stops the test unless done reports true within [poll.Timeout].
 func (n *Node) Eventually(what string, done func() bool) {
 	n.T.Helper()
-	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			n.T.Fatalf("never happened: %s", what)
-		}
-	}
+	poll.Eventually(n.T, what, done)
 }

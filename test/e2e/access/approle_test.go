@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // An AppRole can be created, read, updated, listed and deleted. Reads use Vault's field names. A
@@ -341,7 +342,7 @@ func TestSecretIDUseLimitSurvivesKills(t *testing.T) {
 	for round := range int64(3) {
 		var over atomic.Bool
 		wg := stream(over.Load)
-		apitest.Eventually(t, "some get in", func() bool { return in.Load() >= 15*(round+1) || refused.Load() != 0 })
+		poll.Eventually(t, "some get in", func() bool { return in.Load() >= 15*(round+1) || refused.Load() != 0 })
 		n.Kill()
 		over.Store(true)
 		wg.Wait()

@@ -26,6 +26,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const gatewayConfs = "../../../deploy/gateway"
@@ -114,7 +115,7 @@ func (x *gatewayFixture) startTraefik(s gatewaySite) {
 	file := fixture.WriteFile(x.t, filepath.Join(s.dir, "shop.yml"), x.adapt(documentedConf(x.t, "Traefik"), s))
 	x.runIn(s, "traefik", "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
 		"--entryPoints.web.address="+x.listen, "--providers.file.filename="+file, "--providers.file.watch=false")
-	apitest.Eventually(x.t, "Traefik has its router", func() bool {
+	poll.Eventually(x.t, "Traefik has its router", func() bool {
 		r, _ := x.ask("GET", "/")
 		return r.StatusCode != http.StatusNotFound
 	})
@@ -145,7 +146,7 @@ func (x *gatewayFixture) run(cmd *exec.Cmd) {
 			t.Logf("log of the gateway:\n%s", log)
 		}
 	})
-	apitest.Eventually(t, "the gateway listens", func() bool {
+	poll.Eventually(t, "the gateway listens", func() bool {
 		select {
 		case <-exited:
 			t.Fatal("the gateway ended")

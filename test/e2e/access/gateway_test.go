@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // setUpGateway creates the issuer "acme" and returns a token that may only call its authorize endpoint.
@@ -123,7 +124,7 @@ func TestGatewayRejectsInvalidTokens(t *testing.T) {
 	fixture.NewIssuerWithProfile(n, "other", "ES256", object{})
 	foreign := n.Must("jwt/sign/other/access", object{"sub": "user:1", "aud": "api://orders"}).Text("data", "token")
 	parts := strings.Split(good, ".")
-	apitest.Eventually(t, "a token of one second expires", func() bool {
+	poll.Eventually(t, "a token of one second expires", func() bool {
 		return n.Do("GET", "jwt/authorize/acme", gateway, nil, "Authorization", "Bearer "+short).Status == 401
 	})
 	const demand = "?audience=api%3A%2F%2Forders&profile=access"

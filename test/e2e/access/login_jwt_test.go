@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestAnyNodeFinishesAPersonsLogin(t *testing.T) {
@@ -35,7 +36,7 @@ func TestAnyNodeFinishesAPersonsLogin(t *testing.T) {
 		t.Errorf("the response is %s, and the records are %+v", r, recs)
 	}
 	again := apitest.WantError(t, followers[0].Get(query, ""), 400, "invalid_credentials")
-	apitest.Eventually(t, "the refusal's record has its cause", func() bool {
+	poll.Eventually(t, "the refusal's record has its cause", func() bool {
 		recs := fixture.Records(t, followers[0], fixture.OfRequest(again))
 		return len(recs) == 1 && strings.Contains(recs[0].Fields["detail"], "invalid_grant")
 	})
@@ -89,7 +90,7 @@ func TestTroubledIssuerDisturbsNobodyElse(t *testing.T) {
 			r, _ := n.Send("POST", "auth/"+mount+"/login", "", object{"role": "job", "jwt": issuer.Token(nil)}) // a failure leaves the status 0
 			answer <- r
 		}()
-		apitest.Eventually(t, "the node asks for the new key", func() bool { return issuer.Requests(mockissuer.JWKSPath) > before })
+		poll.Eventually(t, "the node asks for the new key", func() bool { return issuer.Requests(mockissuer.JWKSPath) > before })
 		apitest.WantStatus(t, login("healthy", healthy.Token(nil)), 200)
 		n.Must("transit/sign/k", object{"input": fixture.Base64("hello")})
 		if c.trouble == nil {
@@ -99,7 +100,7 @@ func TestTroubledIssuerDisturbsNobodyElse(t *testing.T) {
 		}
 		apitest.WantStatus(t, login(mount, known), 200)
 		refused := apitest.WantError(t, <-answer, 400, "invalid_credentials")
-		apitest.Eventually(t, "the record of an issuer that "+mount, func() bool {
+		poll.Eventually(t, "the record of an issuer that "+mount, func() bool {
 			recs := fixture.Records(t, n, fixture.OfRequest(refused))
 			return len(recs) == 1 && recs[0].Fields["cause"] == "keys" && strings.Contains(recs[0].Fields["detail"], c.detail)
 		})

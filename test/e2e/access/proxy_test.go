@@ -24,6 +24,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The proxies run on the node's machine and connect from proxyIP, as docs/proxy.md advises.
@@ -70,7 +71,7 @@ func (n *proxiedNode) start(t *testing.T, program, recipe string) string {
 	case program == "haproxy":
 		stats := daemon.AddressForTest(t)
 		x.run(exec.Command(binary, "-db", "-f", fixture.WriteFile(t, filepath.Join(dir, "haproxy.cfg"), []byte("global\n stats socket ipv4@"+stats+"\n"+recipe))))
-		apitest.Eventually(t, "HAProxy's health check passes", func() bool {
+		poll.Eventually(t, "HAProxy's health check passes", func() bool {
 			conn, err := net.Dial("tcp", stats)
 			if err != nil {
 				return false

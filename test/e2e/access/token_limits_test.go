@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A token with n uses allows n requests, successful or not, and reports its remaining uses.
@@ -86,7 +87,7 @@ func TestTokenUseLimitSurvivesKills(t *testing.T) {
 	for round := range int64(3) {
 		var over atomic.Bool
 		wg := stream(over.Load)
-		apitest.Eventually(t, "some are served", func() bool { return served.Load() >= 20*(round+1) || refused.Load() != 0 })
+		poll.Eventually(t, "some are served", func() bool { return served.Load() >= 20*(round+1) || refused.Load() != 0 })
 		n.Kill()
 		over.Store(true)
 		wg.Wait()

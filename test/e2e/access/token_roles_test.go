@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A token role can be created, read, updated field by field, listed and deleted. Reads use Vault's
@@ -193,7 +194,7 @@ func TestBoundTokensOverHTTP(t *testing.T) {
 	for range 3 {
 		r := apitest.WantError(t, n.Do("GET", "auth/token/lookup-self", far.Text("auth", "client_token"), nil, "X-Forwarded-For", "192.0.2.1"), 403, "invalid_token")
 		apitest.WantText(t, r, "permission denied")
-		apitest.Eventually(t, "a record with the accessor", func() bool {
+		poll.Eventually(t, "a record with the accessor", func() bool {
 			recs := fixture.Records(t, n, fixture.OfRequest(r))
 			return len(recs) == 1 && recs[0].Outcome == "refused" && recs[0].Code == "invalid_token" && recs[0].Accessor == far.Text("auth", "accessor")
 		})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func alive(n *apitest.Node, token string) bool {
@@ -200,7 +201,7 @@ func TestNothingIsAcceptedAfterARevocation(t *testing.T) {
 				}
 			})
 		}
-		apitest.Eventually(t, "the token signs", func() bool { return before.Load() > 0 })
+		poll.Eventually(t, "the token signs", func() bool { return before.Load() > 0 })
 		apitest.WantStatus(t, n.Post("auth/token/revoke", n.Root(), object{"token": token}), 204)
 		returned.Store(true)
 		wg.Wait()
@@ -230,7 +231,7 @@ func TestTokensExpire(t *testing.T) {
 	if r := apitest.WantStatus(t, n.Post("auth/token/renew", n.Root(), object{"token": long, "increment": "100000h"}), 200); apitest.Number(t, r, "auth", "lease_duration") > 768*3600 || len(apitest.Strings(r, "warnings")) != 1 {
 		t.Errorf("renewed beyond the longest: %s", r)
 	}
-	apitest.Eventually(t, "the short-lived token expires", func() bool { return !alive(n, short) })
+	poll.Eventually(t, "the short-lived token expires", func() bool { return !alive(n, short) })
 	apitest.WantError(t, n.Get("auth/token/lookup-self", short), 403, "invalid_token")
 	apitest.WantError(t, n.Post("auth/token/renew", n.Root(), object{"token": short}), 400, "token_not_found")
 	if !alive(n, renewed) {

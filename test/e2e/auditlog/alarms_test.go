@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/audit/alarm"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // loginFrom logs in from another loopback address.
@@ -27,7 +28,7 @@ func loginFrom(t *testing.T, n *apitest.Node, m fixture.Machine, address string)
 	t.Helper()
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(address)}}
 	client := &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
-	apitest.Eventually(t, "a login from "+address, func() bool {
+	poll.Eventually(t, "a login from "+address, func() bool {
 		r, err := client.Post(n.URL()+"/v1/auth/approle/login", "application/json", bytes.NewReader(fixture.JSON(t, m.Body())))
 		apitest.NoError(t, err)
 		apitest.NoError(t, r.Body.Close())
@@ -79,7 +80,7 @@ func alarmTokenRequest(t *testing.T, n *apitest.Node, address string, form url.V
 	t.Helper()
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(address)}}
 	client := &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
-	apitest.Eventually(t, "a response of the token endpoint", func() bool {
+	poll.Eventually(t, "a response of the token endpoint", func() bool {
 		r, err := client.PostForm(n.URL()+"/issuers/acme/token", form)
 		apitest.NoError(t, err)
 		out = object{}
@@ -138,7 +139,7 @@ func TestAlarmsOfRefreshTokens(t *testing.T) {
 	fixture.AwaitAlarm(t, "raised refresh_reuse shop", n)
 
 	// Two tabs send each token. A stall of ten seconds between them ends the login, and they begin again.
-	apitest.Eventually(t, "eight shared turns", func() bool {
+	poll.Eventually(t, "eight shared turns", func() bool {
 		token := login("tabs", "bob")
 		for turn := 1; turn <= 8 && token != ""; turn++ {
 			if turn == 8 && events("refresh_shared") != 0 {
@@ -217,7 +218,7 @@ func TestAlarmsOfAFillingDisk(t *testing.T) {
 	n.Configure(`alarms { min_free = "80MiB" }`)
 	n.Restart()
 	both := func(change string, want int) {
-		apitest.Eventually(t, change, func() bool {
+		poll.Eventually(t, change, func() bool {
 			time.Sleep(200 * time.Millisecond)
 			return len(fixture.AlarmRecords(t, change+" disk_low audit", n)) == want && len(fixture.AlarmRecords(t, change+" disk_low data", n)) == want
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A node that comes back with an empty data directory goes on checking the records of its former tree.
@@ -54,7 +55,7 @@ func TestADisasterRestoreKeepsAPrunedAuditDirectory(t *testing.T) {
 	apitest.NoError(t, log.Close())
 	n.Start()
 	n.Unseal()
-	apitest.Eventually(t, "the node prunes", func() bool {
+	poll.Eventually(t, "the node prunes", func() bool {
 		oldest, _ := filepath.Glob(filepath.Join(n.AuditDir(), "audit-00000000000000000001.*"))
 		return len(oldest) == 0
 	})

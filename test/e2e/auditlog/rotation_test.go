@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The real logrotate runs while clients sign and the node also rotates its audit log by size. No
@@ -40,7 +41,7 @@ func TestLogrotateUnderLoad(t *testing.T) {
 			s := fixture.StartSigners(n, 8, 0)
 			for i := range times {
 				next := s.Signed.Load() + int64(20+i*97%450)
-				apitest.Eventually(t, "the clients sign", func() bool { return s.Signed.Load() > next })
+				poll.Eventually(t, "the clients sign", func() bool { return s.Signed.Load() > next })
 				// logrotate can fail if the node rotates the audit log at the same moment. The test
 				// tolerates the failure, because CheckAll would detect any lost record.
 				if out, err := exec.Command("logrotate", "--force", "--state", config+".state", config).CombinedOutput(); err != nil || len(out) > 0 {
@@ -124,5 +125,5 @@ func TestTheAuditLogRotatesOnRequest(t *testing.T) {
 	}
 	n.Must("sys/seal", nil)
 	n.Signal(syscall.SIGHUP)
-	apitest.Eventually(t, "a sealed node rotates on SIGHUP", func() bool { return fixture.LogRotations(t, n)["signal"] == 1 })
+	poll.Eventually(t, "a sealed node rotates on SIGHUP", func() bool { return fixture.LogRotations(t, n)["signal"] == 1 })
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The OpenSearch example of docs/audit-shipping.md runs against a real OpenSearch, first without the
@@ -206,13 +207,11 @@ func (o openSearch) count(index, query string) int {
 	return result.Count
 }
 
-// await is eventually, with time for a JVM on a busy machine.
+// await is poll.Eventually, with time for a JVM on a busy machine.
 func (o openSearch) await(what string, cond func() bool) {
 	o.t.Helper()
-	for deadline := time.Now().Add(10 * time.Minute); !cond(); time.Sleep(500 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			o.t.Fatalf("never happened: %s", what)
-		}
+	if !poll.Within(10*time.Minute, cond) {
+		o.t.Fatalf("never happened: %s", what)
 	}
 }
 

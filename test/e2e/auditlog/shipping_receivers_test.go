@@ -22,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // rsyslog is a real rsyslogd with the configuration of docs/audit-shipping.md.
@@ -103,7 +104,7 @@ func (r *rsyslog) output(names ...string) func() string {
 // predecessor. Lines that are not JSON, such as one torn by a kill, do not count.
 func awaitShipped(t *testing.T, name string, last uint64, received func() string) (repeats int) {
 	t.Helper()
-	apitest.Eventually(t, name+" has all records", func() bool {
+	poll.Eventually(t, name+" has all records", func() bool {
 		next, joined := uint64(1), ""
 		repeats = 0
 		for line := range strings.Lines(received()) {

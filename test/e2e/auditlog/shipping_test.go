@@ -26,6 +26,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func lastAuditSeq(t *testing.T, n *apitest.Node) uint64 {
@@ -92,7 +93,7 @@ func TestDocumentedSinks(t *testing.T) {
 	}
 	awaitShipped(t, "tls", lastAuditSeq(t, n), r.output("signet-tls.jsonl"))
 	before := sinkMetrics(n, "failures_total") // rsyslogd is listening by now
-	apitest.Eventually(t, "both sides insist on certificates", func() bool {
+	poll.Eventually(t, "both sides insist on certificates", func() bool {
 		now := sinkMetrics(n, "failures_total")
 		return now["untrusted"] > before["untrusted"] && now["anonymous"] > before["anonymous"]
 	})
@@ -136,7 +137,7 @@ func TestSinkOutageUnderLoad(t *testing.T) {
 	signPaced(t, n, "before", func() {
 		time.Sleep(2 * period)
 		for _, name := range []string{"tcp", "tls"} { // a cursor at 0 would make the replay trivial
-			apitest.Eventually(t, name+" saves progress", func() bool {
+			poll.Eventually(t, name+" saves progress", func() bool {
 				cursor, _ := os.ReadFile(filepath.Join(n.AuditDir(), "sink-"+name+".cursor"))
 				return len(cursor) > 0 && cursor[0] != '0'
 			})
@@ -150,7 +151,7 @@ func TestSinkOutageUnderLoad(t *testing.T) {
 		r.kill()
 		time.Sleep(outage)
 	})
-	apitest.Eventually(t, "the metrics show the outage", func() bool {
+	poll.Eventually(t, "the metrics show the outage", func() bool {
 		up, lag := sinkMetrics(n, "up"), sinkMetrics(n, "lag_seconds")
 		return up["tcp"] == 0 && up["tls"] == 0 && min(lag["tcp"], lag["tls"], lag["http"]) > 0
 	})
@@ -226,16 +227,16 @@ func TestSyslogThroughAProxy(t *testing.T) {
 				return lastAuditSeq(t, n)
 			}
 			first := sign()
-			apitest.Eventually(t, "records are confirmed through the proxy", func() bool { return min(savedSeq(n, "tcp"), savedSeq(n, "tls")) >= first })
+			poll.Eventually(t, "records are confirmed through the proxy", func() bool { return min(savedSeq(n, "tcp"), savedSeq(n, "tls")) >= first })
 
 			apitest.NoError(t, r.cmd.Process.Signal(syscall.SIGSTOP))
-			apitest.Eventually(t, "rsyslogd hangs", r.stopped)
+			poll.Eventually(t, "rsyslogd hangs", r.stopped)
 			unread, before := sign(), sinkMetrics(n, "failures_total")
 			if c.without != "" {
-				apitest.Eventually(t, "the sink passes a record that nobody has read", func() bool { return savedSeq(n, "tcp") >= unread })
+				poll.Eventually(t, "the sink passes a record that nobody has read", func() bool { return savedSeq(n, "tcp") >= unread })
 				return
 			}
-			apitest.Eventually(t, "the sinks notice", func() bool {
+			poll.Eventually(t, "the sinks notice", func() bool {
 				now := sinkMetrics(n, "failures_total")
 				return now["tcp"] > before["tcp"] && now["tls"] > before["tls"]
 			})
@@ -282,7 +283,7 @@ func startSyslogProxy(t *testing.T, program, config, address string) {
 	}
 	fixture.WriteFile(t, file, []byte(config))
 	runReceiver(t, cmd, nil)
-	apitest.Eventually(t, program+" listens", func() bool {
+	poll.Eventually(t, program+" listens", func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})

@@ -24,6 +24,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // stoppedLog is the audit directory of a stopped node. Its last closed segment and its active one
@@ -115,7 +116,7 @@ func discardAuditLog(t *testing.T, n *apitest.Node) {
 // activeLog has all nodes make a checkpoint, and returns that of n.
 func activeLog(t *testing.T, n *apitest.Node) (l wire.AuditLog) {
 	t.Helper()
-	apitest.Eventually(t, n.ID()+" makes a checkpoint", func() bool {
+	poll.Eventually(t, n.ID()+" makes a checkpoint", func() bool {
 		logs, _ := n.Client(n.Root()).Sys().CheckpointAudit(t.Context())
 		return slices.ContainsFunc(logs.Logs, func(found wire.AuditLog) bool {
 			l = found
@@ -199,7 +200,7 @@ func TestChangesToTheAuditLogAreFound(t *testing.T) {
 				apitest.WantStatus(t, n.DoRetrying("POST", "transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 			}
 		}
-		apitest.Eventually(t, "the segment is compressed", func() bool {
+		poll.Eventually(t, "the segment is compressed", func() bool {
 			_, err := os.Stat(strings.TrimSuffix(f.path(f.old), ".gz"))
 			return err != nil
 		})
@@ -213,7 +214,7 @@ func TestChangesToTheAuditLogAreFound(t *testing.T) {
 		c.Unseal(n)
 
 		var found []wire.AuditFinding
-		apitest.Eventually(t, tc.name+" is found by the node", func() bool {
+		poll.Eventually(t, tc.name+" is found by the node", func() bool {
 			logs, _ := sys.AuditLogs(t.Context())
 			return slices.ContainsFunc(logs.Logs, func(l wire.AuditLog) bool {
 				found = l.Findings

@@ -12,6 +12,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A lost cluster is rebuilt from a backup and a newer tombstone file, which lists destroyed and
@@ -267,7 +268,7 @@ func TestTombstonesCoverJWTsIssuedAfterBackup(t *testing.T) {
 	back.Must("jwt/revoke/acme", object{"sub": "user:2"})
 	short := back.Must("auth/token/create", object{"ttl": "1h"}).Text("auth", "client_token")
 	back.SetClock(3 * time.Hour)
-	apitest.Eventually(t, "three hours are over", func() bool { return back.Get("auth/token/lookup-self", short).Status == 403 })
+	poll.Eventually(t, "three hours are over", func() bool { return back.Get("auth/token/lookup-self", short).Status == 403 })
 	back.Must("transit/keys/later", nil) // any write prunes expired revocations; the revocation of long must survive that
 	if got := reason(long); got != "revoked" {
 		t.Errorf("a revoked token, hours later: %q", got)

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // fillState writes large policies until a restore of the node's state takes at least the given
@@ -157,7 +158,7 @@ func TestAbortedRestoreUploadHasNoEffect(t *testing.T) {
 		t.Errorf("the generation is %s", got)
 	}
 	apitest.WantStatus(t, n.Get("auth/token/lookup-self", token), 200)
-	apitest.Eventually(t, "the node has noticed the abort, and takes the next restore", func() bool { return fixture.RestoreBackup(n, raw).Status == 200 })
+	poll.Eventually(t, "the node has noticed the abort, and takes the next restore", func() bool { return fixture.RestoreBackup(n, raw).Status == 200 })
 }
 
 // cutReader simulates an interrupted upload. Once its bytes run out, it runs a callback and returns
@@ -195,6 +196,6 @@ func TestARestoreOnAFullDisk(t *testing.T) {
 	}
 	apitest.WantStatus(t, n.Get("auth/token/lookup-self", token), 200)
 	free()
-	apitest.Eventually(t, "there is space again", func() bool { return fixture.RestoreBackup(n, raw).Status == 200 })
+	poll.Eventually(t, "there is space again", func() bool { return fixture.RestoreBackup(n, raw).Status == 200 })
 	apitest.WantError(t, n.Get("auth/token/lookup-self", token), 403, "invalid_token")
 }

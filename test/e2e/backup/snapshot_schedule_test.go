@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func scheduledNode(t *testing.T, dir string) *apitest.Node {
@@ -49,7 +50,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 	}
 	n := scheduledNode(t, dir)
 	seen := map[string]bool{}
-	apitest.Eventually(t, "four snapshots came", func() bool {
+	poll.Eventually(t, "four snapshots came", func() bool {
 		n.Must("transit/keys/web", object{"type": "ed25519"}) // advance the raft index, so that another snapshot is due
 		n.Must("sys/policies/acl/p", object{"policy": fmt.Sprintf(`path "p%d" { capabilities = ["read"] }`, len(seen))})
 		whole, all := fixture.ScheduledSnapshots(t, dir)
@@ -75,7 +76,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 			t.Errorf("%s says nothing", name)
 		}
 	}
-	apitest.Eventually(t, "the log reports a snapshot", func() bool { return strings.Contains(n.Log(), "scheduled backup saved") })
+	poll.Eventually(t, "the log reports a snapshot", func() bool { return strings.Contains(n.Log(), "scheduled backup saved") })
 	whole, _ := fixture.ScheduledSnapshots(t, dir)
 	beside, err := filepath.Glob(filepath.Join(dir, "*.tombstones"))
 	if err != nil || len(beside) < 2 || len(beside) > 3 {
@@ -97,7 +98,7 @@ func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 		n.Must(fmt.Sprintf("transit/keys/k%d", i), object{"type": "ed25519"})
 	}
 	for round := range 3 {
-		apitest.Eventually(t, "a snapshot begins", func() bool { _, all := fixture.ScheduledSnapshots(t, dir); return all > 0 })
+		poll.Eventually(t, "a snapshot begins", func() bool { _, all := fixture.ScheduledSnapshots(t, dir); return all > 0 })
 		time.Sleep(time.Duration(round) * 371 * time.Millisecond)
 		n.Kill()
 		whole, _ := fixture.ScheduledSnapshots(t, dir)
@@ -132,7 +133,7 @@ func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 	}
 	awaitCurrent := func() {
 		since := time.Now()
-		apitest.Eventually(t, "the newest backup is current", func() bool { return schedule().CurrentAt.After(since) })
+		poll.Eventually(t, "the newest backup is current", func() bool { return schedule().CurrentAt.After(since) })
 	}
 	n.Must("sys/audit-log/checkpoint", nil) // the start of the tree is a change
 	awaitCurrent()
@@ -160,7 +161,7 @@ func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 		t.Errorf("checkpoints caused the backup %s after %s", got.Path, backup.Path)
 	}
 	n.Must("transit/keys/web", object{"type": "ed25519"})
-	apitest.Eventually(t, "a change is backed up", func() bool { return schedule().Latest.Index > backup.Index })
+	poll.Eventually(t, "a change is backed up", func() bool { return schedule().Latest.Index > backup.Index })
 }
 
 // A clock that ran ahead can leave snapshots dated in the future. Retention must delete those
@@ -169,14 +170,14 @@ func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
-	apitest.Eventually(t, "a snapshot comes", func() bool { whole, _ := fixture.ScheduledSnapshots(t, dir); return len(whole) > 0 })
+	poll.Eventually(t, "a snapshot comes", func() bool { whole, _ := fixture.ScheduledSnapshots(t, dir); return len(whole) > 0 })
 	raw := fixture.SaveBackup(t, n)
 	var ahead []string
 	for i := range 2 {
 		ahead = append(ahead, fixture.WriteFile(t, filepath.Join(dir, fmt.Sprintf("signet-20990101T00000%dZ-1.snapshot", i)), raw))
 	}
 	written := map[string]bool{}
-	apitest.Eventually(t, "three new ones came", func() bool {
+	poll.Eventually(t, "three new ones came", func() bool {
 		n.Must("sys/policies/acl/p", object{"policy": fmt.Sprintf("# %d", len(written))})
 		whole, _ := fixture.ScheduledSnapshots(t, dir)
 		for _, path := range whole {
@@ -186,6 +187,6 @@ func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
 	})
 	// The node prunes old snapshots only after it writes a new one, so wait for the deletions.
 	for _, path := range ahead {
-		apitest.Eventually(t, path+" is gone", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
+		poll.Eventually(t, path+" is gone", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
 	}
 }

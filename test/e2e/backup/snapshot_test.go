@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func verify(n *apitest.Node, raw []byte) apitest.Reply {
@@ -270,7 +271,7 @@ func TestOversizedBackup(t *testing.T) {
 	if got := n.Get("sys/storage/raft/snapshot-status", n.Root()); got.At("data", "restoring") != nil || got.At("data", "generation") != json.Number("1") {
 		t.Errorf("something was staged: %s", got)
 	}
-	apitest.Eventually(t, "the schedule says so", func() bool {
+	poll.Eventually(t, "the schedule says so", func() bool {
 		return strings.Contains(n.Log(), "too large to restore") && strings.Contains(string(n.Get("sys/metrics", n.Root()).Body), "\nsignet_snapshot_too_long 1\n")
 	})
 

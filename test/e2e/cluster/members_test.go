@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // member returns the entry for id in n's cluster configuration, or nil.
@@ -132,7 +133,7 @@ func TestNodesAreRemoved(t *testing.T) {
 	apitest.WantStatus(t, leader.Get("auth/token/lookup-self", root), 503)
 	leader.Stop()
 	leader.Start() // the removed node starts sealed
-	apitest.Eventually(t, "a removed node that was started again says why it serves nothing", func() bool {
+	poll.Eventually(t, "a removed node that was started again says why it serves nothing", func() bool {
 		h := leader.Get("sys/health", "")
 		// The new leader may stop replicating to it before the entry arrives. It then knows only that it is refused.
 		why := h.Text("why")

@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const (
@@ -174,7 +175,7 @@ func checkLogsAfterReplacements(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	var logs []any
 	id := ""
-	apitest.Eventually(t, "every node has a tree, and has compared its log", func() bool {
+	poll.Eventually(t, "every node has a tree, and has compared its log", func() bool {
 		r := n.Must("sys/audit-log/verify", object{"id": id})
 		if id = r.Text("data", "id"); r.At("data", "done") != true {
 			return false

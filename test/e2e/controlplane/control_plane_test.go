@@ -22,6 +22,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/kube"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const (
@@ -122,7 +123,7 @@ func TestControlPlane(t *testing.T) {
 	h.startPlugin(h.staticPod(), "--refresh=2s", h.local("--public-key-file=/etc/signet-kube/service-account.pub"))
 	h.follow("After a rebuild of Signet")
 	h.awaitPlugin("/readyz", http.StatusServiceUnavailable, "Signet has lost version 2 of the key transit/kube-secrets")
-	await(t, func() error { // the API server asks for the key id once a minute, or when it is asked for its readiness
+	poll.Succeeds(t, func() error { // the API server asks for the key id once a minute, or when it is asked for its readiness
 		_, _, _ = h.kube.Send(http.MethodGet, "/readyz", nil)
 		if h.follow("4. Encrypt the Secrets"); !bytes.Contains(h.kube.Stored(t, "/registry/secrets/shop/db"), []byte("signet:v3:")) {
 			return errors.New("the Secrets are not under the new version")
@@ -183,7 +184,7 @@ func (h *host) wantSealed() {
 	const cause = "Signet is sealed"
 	h.awaitPlugin("/readyz", http.StatusServiceUnavailable, cause)
 	h.awaitPlugin("/livez", http.StatusOK, "")
-	await(h.t, func() error {
+	poll.Succeeds(h.t, func() error {
 		if _, body, err := h.kube.Send(http.MethodGet, "/readyz/kms-providers", nil); !bytes.Contains(body, []byte(cause)) {
 			return fmt.Errorf("the API server's readiness: %s, %v", body, err)
 		}
@@ -334,7 +335,7 @@ func (h *host) startLoad() *load {
 // await waits for a condition on the load's counts.
 func (l *load) await(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	await(t, func() error {
+	poll.Succeeds(t, func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if !is() && l.errs == nil {

@@ -17,11 +17,11 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/kube"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const (
@@ -231,7 +231,7 @@ func (h *host) startPlugin(c container, flags ...string) {
 // awaitPlugin waits until the plugin answers with a status and a text.
 func (h *host) awaitPlugin(path string, status int, text string) {
 	h.t.Helper()
-	await(h.t, func() error {
+	poll.Succeeds(h.t, func() error {
 		resp, err := http.Get("http://" + h.monitor + path)
 		if err != nil {
 			return err
@@ -242,18 +242,6 @@ func (h *host) awaitPlugin(path string, status int, text string) {
 		}
 		return nil
 	})
-}
-
-// await repeats a check until it passes.
-func await(t *testing.T, check func() error) {
-	t.Helper()
-	for end := time.Now().Add(3 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		if err := check(); err == nil {
-			return
-		} else if time.Now().After(end) {
-			t.Fatal("timed out:", err)
-		}
-	}
 }
 
 func must(t *testing.T, err error) {

@@ -21,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // testPods takes the chart's Pods through the steps of docs/kubernetes.md.
@@ -54,7 +55,7 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	})
 	k.start(0, 1, 2)
 	for _, p := range k.pods {
-		await(t, p.name+" has started", p.started.Load)
+		poll.Eventually(t, p.name+" has started", p.started.Load)
 		if p.try(p.spec.ReadinessProbe) {
 			t.Errorf("%s is ready without a cluster", p.name)
 		}
@@ -73,7 +74,7 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	awaitVoters := func() {
 		t.Helper()
 		k.awaitReady(0, 1, 2)
-		await(t, "three nodes vote", func() bool {
+		poll.Eventually(t, "three nodes vote", func() bool {
 			out, _ := k.pods[0].exec(init.RootToken, "", "operator", "raft", "list", "-o", "json")
 			return strings.Count(string(out), `"voter": true`) == 3
 		})
@@ -107,7 +108,7 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	k.pods[0].terminate()
 	k.pods[0].wipe("data")
 	k.start(0)
-	await(t, "signet-0 has started", k.pods[0].started.Load)
+	poll.Eventually(t, "signet-0 has started", k.pods[0].started.Load)
 	if out, err := k.pods[0].exec("", "", initCommand...); err == nil {
 		t.Fatalf("a second cluster was initialized; %d bytes were printed", len(out))
 	}
@@ -118,7 +119,7 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	survivor := k.pods[0]
 	k.pods[1].kill()
 	k.pods[2].kill()
-	await(t, "the survivor is out of the Service", func() bool { return !survivor.ready.Load() })
+	poll.Eventually(t, "the survivor is out of the Service", func() bool { return !survivor.ready.Load() })
 	if !survivor.try(survivor.spec.LivenessProbe) {
 		t.Error("the survivor would be restarted")
 	}
@@ -143,7 +144,7 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	k.syncVolumes()
 	awaitVoters()
 	signUntilStopped(t, sdk)()
-	await(t, "all audit logs verify, with the records of the replaced nodes", func() bool {
+	poll.Eventually(t, "all audit logs verify, with the records of the replaced nodes", func() bool {
 		_, err := k.pods[0].exec(init.RootToken, "", "audit", "verify")
 		return err == nil
 	})
@@ -189,7 +190,7 @@ func signUntilStopped(t *testing.T, sdk *client.Client) (stop func()) {
 	}
 	return func() {
 		want := signed.Load() + 100
-		await(t, "more signatures are made", func() bool { return signed.Load() >= want || t.Failed() })
+		poll.Eventually(t, "more signatures are made", func() bool { return signed.Load() >= want || t.Failed() })
 		cancel()
 		wg.Wait()
 		t.Logf("%d signatures", signed.Load())

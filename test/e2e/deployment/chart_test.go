@@ -15,6 +15,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/kube"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const chart = "../../../deploy/helm/signet"
@@ -186,9 +187,9 @@ func testOptions(t *testing.T, r release) {
 	volumes := []string{`storage={"class":"fast","data":"11Gi","audit":"40Gi"}`}
 	r.apply(volumes...)
 	r.apply(allOptions()...)
-	await(t, "the nodes may review tokens", mayReviewTokens)
+	poll.Eventually(t, "the nodes may review tokens", mayReviewTokens)
 	r.apply(volumes...)
-	await(t, "the nodes may not review tokens", func() bool { return !mayReviewTokens() })
+	poll.Eventually(t, "the nodes may not review tokens", func() bool { return !mayReviewTokens() })
 
 	// A warning would have been noticed.
 	if _, failure := r.tryApply(append(volumes, `nodeSelector={"beta.kubernetes.io/os":"linux"}`)...); !strings.Contains(failure, "deprecated") {

@@ -20,6 +20,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // moto is an emulator of AWS behind a proxy. The proxy adds the faults that moto lacks: it applies
@@ -71,7 +72,7 @@ func startMoto(t *testing.T) *moto {
 		_ = cmd.Wait()
 		log.PrintIfFailed(t, "moto")
 	})
-	await(t, "moto listens", func() bool {
+	poll.Eventually(t, "moto listens", func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
@@ -23,7 +24,7 @@ func processState(pid int) string {
 
 func awaitLogLines(t *testing.T, n *apitest.Node, text string, count int) {
 	t.Helper()
-	await(t, fmt.Sprintf("%s has logged %q %d times", n.ID(), text, count), func() bool {
+	poll.Eventually(t, fmt.Sprintf("%s has logged %q %d times", n.ID(), text, count), func() bool {
 		return strings.Count(n.Log(), text) >= count
 	})
 }
@@ -36,7 +37,7 @@ func TestNoDeviceProgramIsLeftBehind(t *testing.T) {
 
 	// A stopped program can't even notice that its socket has closed.
 	freezeProgram := func() int {
-		await(t, "the program hangs", func() bool { return len(token.Events("hangs")) > 0 })
+		poll.Eventually(t, "the program hangs", func() bool { return len(token.Events("hangs")) > 0 })
 		pid := token.Events("hangs")[0]
 		token.Clear("hangs")
 		must(t, syscall.Kill(pid, syscall.SIGSTOP))
@@ -47,12 +48,12 @@ func TestNoDeviceProgramIsLeftBehind(t *testing.T) {
 	n.Must("transit/keys/software", map[string]any{"type": "ecdsa-p256"})
 	n.Must("transit/sign/software", map[string]any{"input": "aGk="})
 	n.Must("sys/seal", nil)
-	await(t, "the seal has ended the program", func() bool { return processState(pid) == "" })
+	poll.Eventually(t, "the seal has ended the program", func() bool { return processState(pid) == "" })
 
 	n.Unseal()
 	pid = freezeProgram()
 	n.Kill()
-	await(t, "the program has died with the node", func() bool {
+	poll.Eventually(t, "the program has died with the node", func() bool {
 		state := processState(pid)
 		return state == "" || state == "Z" // a container may have no process that reaps orphans
 	})
@@ -98,7 +99,7 @@ func TestWrongPINDoesNotLockTheToken(t *testing.T) {
 
 	token.SavePIN(softhsm.PIN)
 	starts := len(token.Events("starts"))
-	await(t, "no running program has read the wrong PIN", func() bool { return len(token.Events("starts")) > starts+1 })
+	poll.Eventually(t, "no running program has read the wrong PIN", func() bool { return len(token.Events("starts")) > starts+1 })
 	token.Clear("wrong-pins") // as a login with the vendor's tool would
 	awaitLogLines(t, third, "device ready", 1)
 	for _, n := range []*apitest.Node{first, second} {

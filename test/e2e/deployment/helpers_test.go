@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func must(t *testing.T, err error) {
@@ -88,16 +88,6 @@ func unsealingCluster(t *testing.T, block string) *apitest.Cluster {
 	return c
 }
 
-// await polls a condition, and fails the test if it does not become true in time.
-func await(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !is(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
-
 // wantFailure restarts n, and waits until its status has the one text and its log the other. The
 // shares must then unseal it.
 func wantFailure(t *testing.T, n *apitest.Node, status, logged string) {
@@ -105,7 +95,7 @@ func wantFailure(t *testing.T, n *apitest.Node, status, logged string) {
 	n.Stop()
 	before := len(n.Log())
 	n.Start()
-	await(t, fmt.Sprintf("the status has %q and the log %q", status, logged), func() bool {
+	poll.Eventually(t, fmt.Sprintf("the status has %q and the log %q", status, logged), func() bool {
 		waiting := n.Get("sys/seal-status", "").Text("waiting")
 		return strings.Contains(waiting, "the exec seal main: its unwrap command") && strings.Contains(waiting, status) && strings.Contains(n.Log()[before:], logged)
 	})

@@ -25,6 +25,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // These types are the parts of Kubernetes' objects that the kubelet below acts on.
@@ -197,7 +198,7 @@ func (k *kubelet) syncVolumes() {
 func (k *kubelet) awaitReady(ordinals ...int) {
 	k.t.Helper()
 	for _, i := range ordinals {
-		await(k.t, k.pods[i].name+" is ready", k.pods[i].ready.Load)
+		poll.Eventually(k.t, k.pods[i].name+" is ready", k.pods[i].ready.Load)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // rotator rotates the barrier key until the node stops serving. It counts acknowledged rotations
@@ -179,7 +180,7 @@ func interrupt(t *testing.T, n *apitest.Node, round int, done map[string]int, ac
 		wg.Go(workers[i].run)
 	}
 	// A worker sends its first revocation after some 20 requests.
-	apitest.Eventually(t, "the clients are at work", func() bool { return acknowledged.Load() > int64(30*len(workers)) })
+	poll.Eventually(t, "the clients are at work", func() bool { return acknowledged.Load() > int64(30*len(workers)) })
 	time.Sleep(time.Duration(rand.IntN(200)) * time.Millisecond)
 	act()
 	wg.Wait()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Clients retry unanswered requests with the same idempotency key while the node is killed
@@ -41,7 +42,7 @@ func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
 	}
 	for range rounds {
 		from := acknowledged.Load()
-		apitest.Eventually(t, "the clients are at work", func() bool { return acknowledged.Load() > from+60 })
+		poll.Eventually(t, "the clients are at work", func() bool { return acknowledged.Load() > from+60 })
 		n.Kill()
 		n.Start()
 		n.Unseal()

@@ -20,6 +20,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // tokensOfIssuers signs and verifies JWTs with a symmetric and an asymmetric issuer.
@@ -477,7 +478,7 @@ func TestUnauthenticatedAuditRecordsHoldNoSecret(t *testing.T) {
 		answer, err := io.ReadAll(resp.Body)
 		apitest.NoError(t, err)
 		r := apitest.Reply{Status: resp.StatusCode, Body: answer}
-		apitest.Eventually(t, "the refusal of "+r.RequestID()+" is recorded", func() bool { return len(fixture.Records(t, n, fixture.OfRequest(r))) > 0 })
+		poll.Eventually(t, "the refusal of "+r.RequestID()+" is recorded", func() bool { return len(fixture.Records(t, n, fixture.OfRequest(r))) > 0 })
 	}
 	for _, secret := range []string{n.Root(), n.Shares()[1], strings.ToUpper(n.Shares()[1]), fixture.ShareInBase64(t, n.Shares()[1])} {
 		escaped := url.PathEscape(secret)

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Each subtest tries a known attack on codes and refresh tokens, and shows that the rule against it
@@ -369,7 +370,7 @@ func guardLateSignatureAfterEnd(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 	})
-	apitest.Eventually(t, "the refresh is committed", func() bool { return n.Held(testhook.RefreshCommitted) })
+	poll.Eventually(t, "the refresh is committed", func() bool { return n.Held(testhook.RefreshCommitted) })
 	end := n.Must("jwt/revoke/acme", object{"sub": t.Name(), "client_id": "shop"})
 	time.Sleep(time.Until(time.Unix(apitest.Number(t, end, "data", "issued_before"), 0)))
 	release()

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // storedData returns a response's data without "effective" and "barrier_ms". Those fields are not
@@ -263,7 +264,7 @@ func TestADeletedIssuerIsDestroyedWithItsKey(t *testing.T) {
 	fixture.NewIssuer(t, n, "acme", object{"deletion_allowed": true})
 	n.Must("jwt/issuers/acme/profiles/access", object{})
 	apitest.WantStatus(t, n.Do("DELETE", "jwt/issuers/acme?grace=1s", n.Root(), nil), 204)
-	apitest.Eventually(t, "the issuer is destroyed", func() bool {
+	poll.Eventually(t, "the issuer is destroyed", func() bool {
 		return n.Do("GET", "jwt/issuers?list=true&deleted=true", n.Root(), nil).Status == 404
 	})
 	apitest.WantError(t, n.Post("jwt/issuers/acme/undelete", n.Root(), nil), 400, "issuer_not_found")

@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // go-jose verifies tokens of every asymmetric algorithm using only the published keys.
@@ -312,7 +313,7 @@ func TestJWTsSurviveKill(t *testing.T) {
 	if v := n.Must("jwt/verify/acme", object{"token": token}); v.At("data", "active") != true {
 		t.Error(v)
 	}
-	apitest.Eventually(t, "a token of 2 seconds expires", func() bool {
+	poll.Eventually(t, "a token of 2 seconds expires", func() bool {
 		return n.Must("jwt/verify/acme", object{"token": short}).Text("data", "reason") == "expired"
 	})
 	rec := fixture.Records(t, n, fixture.OfRequest(r))

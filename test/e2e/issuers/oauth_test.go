@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Introspection follows RFC 7662.
@@ -87,7 +88,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 	revoked := fixture.IssueJWT(n, "user:9")
 	n.Must("jwt/revoke/acme", object{"token": revoked})
 	n.Must("jwt/issuers/acme", object{"leeway": 0})
-	apitest.Eventually(t, "the one-second token expires", func() bool { return fixture.InactiveReason(t, n, expired) == "expired" })
+	poll.Eventually(t, "the one-second token expires", func() bool { return fixture.InactiveReason(t, n, expired) == "expired" })
 	for name, text := range map[string]string{
 		"expired": expired, "revoked": revoked, "another issuer's": foreign, "malformed": "x", "cut": token[:len(token)-4], "ours": n.Root(),
 		"unsigned": token[:strings.LastIndexByte(token, '.')+1],

@@ -13,6 +13,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const inactive = `{"active":false}` + "\n"
@@ -91,7 +92,7 @@ func TestRevocationsBelongToOneIssuer(t *testing.T) {
 	n.Must("jwt/revoke/acme", object{"sub": "user:1"})
 	n.Must("jwt/issuers/acme", object{"deletion_allowed": true})
 	apitest.WantStatus(t, n.Do("DELETE", "jwt/issuers/acme?grace=0", n.Root(), nil), 204)
-	apitest.Eventually(t, "the issuer is destroyed", func() bool {
+	poll.Eventually(t, "the issuer is destroyed", func() bool {
 		return n.Do("PUT", "jwt/issuers/acme", n.Root(), object{"issuer": "https://acme.example"}).Status == 200
 	})
 	n.Must("jwt/issuers/acme/profiles/access", object{})

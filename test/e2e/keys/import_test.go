@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The wrapping key for key imports is generated on first use. All callers get the same key for the
@@ -294,7 +295,7 @@ func TestImportedIssuerKeyVerifiesEarlierTokens(t *testing.T) {
 			t.Errorf("%s: %s", c.alg, r)
 		}
 		afterActivation = append(afterActivation, func() {
-			apitest.Eventually(t, "the imported version signs", func() bool {
+			poll.Eventually(t, "the imported version signs", func() bool {
 				r := n.Must("jwt/sign/"+name+"/access", object{"sub": "user:1", "aud": "api"})
 				return r.Text("data", "kid") == "next-of-"+name
 			})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A token that was signed before its key was imported needs no matching profile, and may have any
@@ -63,7 +64,7 @@ func TestPreImportTokens(t *testing.T) {
 	}
 	check("at once", "acme")
 	apitest.WantStatus(t, n.Do("DELETE", "jwt/issuers/acme?grace=0", n.Root(), nil), 204)
-	apitest.Eventually(t, "the issuer is made again under another name", func() bool {
+	poll.Eventually(t, "the issuer is made again under another name", func() bool {
 		return n.Post("jwt/issuers/renamed", n.Root(), brought()).Status == 200
 	})
 	check("under another name", "renamed")
@@ -164,7 +165,7 @@ func TestKeySelectionWithoutKID(t *testing.T) {
 	}
 	signs := func(want int64) {
 		t.Helper()
-		apitest.Eventually(t, "the next version signs", func() bool {
+		poll.Eventually(t, "the next version signs", func() bool {
 			return apitest.Number(t, n.Get("jwt/issuers/acme", n.Root()), "data", "active_version") == want
 		})
 	}

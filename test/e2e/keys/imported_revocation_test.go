@@ -13,6 +13,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Tokens that an imported key signed outside Signet can be revoked. Marking the key as compromised
@@ -91,7 +92,7 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		n.Must("identity/applications/shop", object{})
 		n.Must("jwt/issuers/before", issuer("moved", "ES256", "a", key))
 		apitest.WantStatus(t, n.Do("DELETE", "jwt/issuers/before?grace=0", n.Root(), nil), 204)
-		apitest.Eventually(t, "the issuer is destroyed", func() bool { return n.Do("LIST", "jwt/issuers?deleted=true", n.Root(), nil).Status == 404 })
+		poll.Eventually(t, "the issuer is destroyed", func() bool { return n.Do("LIST", "jwt/issuers?deleted=true", n.Root(), nil).Status == 404 })
 		apitest.WantStatus(t, n.Do("DELETE", "identity/applications/shop", n.Root(), nil), 204)
 		n.Must("jwt/issuers/after", issuer("moved", "ES256", "a", key))
 		for client, want := range map[string]string{"shop": "revoked", "web": ""} {

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // deletedKey returns a deleted key's deletion and destruction times, or empty strings if it is not
@@ -184,9 +185,9 @@ func TestKeyDestructionSurvivesKills(t *testing.T) {
 	}
 	apitest.WantStatus(t, fixture.DeleteKey(n, "transit/keys/before?grace=1s", n.Root()), 204)
 	kill() // the key "before" is still in its grace period
-	apitest.Eventually(t, "before is destroyed", func() bool { return gone("before") })
+	poll.Eventually(t, "before is destroyed", func() bool { return gone("before") })
 	apitest.WantStatus(t, fixture.DeleteKey(n, "transit/keys/after?grace=10ms", n.Root()), 204)
-	apitest.Eventually(t, "after is destroyed", func() bool { return gone("after") })
+	poll.Eventually(t, "after is destroyed", func() bool { return gone("after") })
 	kill() // the key "after" has just been destroyed
 	for _, name := range []string{"before", "after", "now"} {
 		if !gone(name) {

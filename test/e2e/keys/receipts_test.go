@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // wantReceipts has the job fetch a request's receipts from n, and checks that they prove exactly the given inputs.
@@ -85,7 +86,7 @@ func TestReceiptsBelongToOneRequest(t *testing.T) {
 	k.Node.Must(k.path+"/rotate", nil)
 	k.Node.Must("sys/audit-rotate", nil)
 	k.Node.SetClock(2 * time.Hour)
-	apitest.Eventually(t, "the request expires", func() bool {
+	poll.Eventually(t, "the request expires", func() bool {
 		return k.read(second).Text("data", "state") == "expired"
 	})
 	wantCompleteReceipts(t, k.wantReceipts(k.Node, second, "b"))

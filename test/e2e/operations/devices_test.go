@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
@@ -27,7 +28,7 @@ func brokenDevice(t *testing.T) apitest.Option {
 // awaitDevice waits until n reports the wanted text as a part of a line with a node's ID, state, and cause.
 func awaitDevice(t *testing.T, n *apitest.Node, token, want string) {
 	t.Helper()
-	apitest.Eventually(t, "sys/devices shows "+want, func() bool {
+	poll.Eventually(t, "sys/devices shows "+want, func() bool {
 		r := n.Get("sys/devices", token)
 		for _, secret := range []string{"private-", softhsm.PIN} {
 			if strings.Contains(string(r.Body), secret) {
@@ -97,7 +98,7 @@ func TestDeviceKeyThatAnotherNodeLacks(t *testing.T) {
 	const path = "transit/keys/release/import"
 	awaitWarning := func(label, want string) {
 		t.Helper()
-		apitest.Eventually(t, "a dry run warns "+want+", and not about the nodes with the key", func() bool {
+		poll.Eventually(t, "a dry run warns "+want+", and not about the nodes with the key", func() bool {
 			r := n.Post(path, n.Root(), object{"device": "hsm", "device_key": label, "dry_run": true})
 			warnings := fmt.Sprint(r.At("warnings"))
 			falseAlarm := strings.Contains(warnings, "node same") || strings.Contains(warnings, "node n1")

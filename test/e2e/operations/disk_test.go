@@ -13,12 +13,13 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // wantUnavailable checks that a node with an unwritable audit log fails closed and reports why.
 func wantUnavailable(t *testing.T, n *apitest.Node, why string) {
 	t.Helper()
-	apitest.Eventually(t, "signing is refused", func() bool {
+	poll.Eventually(t, "signing is refused", func() bool {
 		return n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}).Status == 503
 	})
 	for path, body := range map[string]object{
@@ -48,7 +49,7 @@ func wantUnavailable(t *testing.T, n *apitest.Node, why string) {
 
 func wantResumed(t *testing.T, n *apitest.Node) {
 	t.Helper()
-	apitest.Eventually(t, "signing resumes", func() bool {
+	poll.Eventually(t, "signing resumes", func() bool {
 		return n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}).Status == 200
 	})
 	apitest.WantStatus(t, n.Get("sys/health", ""), 200)
@@ -63,11 +64,11 @@ func TestAuditDiskFull(t *testing.T) {
 			mount := fixture.Tmpfs(t, "4m")
 			n := fixture.NodeWithKeys(t, apitest.AuditDir(filepath.Join(mount, "audit")), apitest.Durability(durability))
 			s := fixture.StartSigners(n, 4, 0)
-			apitest.Eventually(t, "the clients sign", func() bool { return s.Signed.Load() > 50 })
+			poll.Eventually(t, "the clients sign", func() bool { return s.Signed.Load() > 50 })
 			before := fixture.LatestVersion(t, n)
 			free := fixture.FillDisk(t, mount)
 			wantUnavailable(t, n, "space")
-			apitest.Eventually(t, "the clients are refused", func() bool { return s.Refused.Load() > 4 })
+			poll.Eventually(t, "the clients are refused", func() bool { return s.Refused.Load() > 4 })
 			signed := s.Signed.Load()
 			time.Sleep(300 * time.Millisecond)
 			if now := s.Signed.Load(); now != signed {
@@ -75,7 +76,7 @@ func TestAuditDiskFull(t *testing.T) {
 			}
 			free()
 			wantResumed(t, n)
-			apitest.Eventually(t, "the clients sign again", func() bool { return s.Signed.Load() > signed+50 })
+			poll.Eventually(t, "the clients sign again", func() bool { return s.Signed.Load() > signed+50 })
 			s.Stop(t)
 			if got := fixture.LatestVersion(t, n); got != before {
 				t.Errorf("a refused rotation happened: %d versions, before %d", got, before)
@@ -143,13 +144,13 @@ func TestAuditDirectoryMovedAway(t *testing.T) {
 	t.Parallel()
 	n := fixture.NodeWithKeys(t)
 	s := fixture.StartSigners(n, 3, 0)
-	apitest.Eventually(t, "the clients sign", func() bool { return s.Signed.Load() > 20 })
+	poll.Eventually(t, "the clients sign", func() bool { return s.Signed.Load() > 20 })
 	apitest.NoError(t, os.Rename(n.AuditDir(), n.AuditDir()+".away"))
 	wantUnavailable(t, n, "removed, renamed or replaced")
 	signed := s.Signed.Load()
 	apitest.NoError(t, os.Rename(n.AuditDir()+".away", n.AuditDir()))
 	wantResumed(t, n)
-	apitest.Eventually(t, "the clients sign again", func() bool { return s.Signed.Load() > signed+20 })
+	poll.Eventually(t, "the clients sign again", func() bool { return s.Signed.Load() > signed+20 })
 	s.Stop(t)
 	if got := fixture.LatestVersion(t, n); got != 1 {
 		t.Errorf("a refused rotation happened: %d versions", got)
@@ -162,7 +163,7 @@ func TestTheAuditLogIsDeletedPermanently(t *testing.T) {
 	n := fixture.NodeWithKeys(t)
 	n.Tampers()
 	// The node may write a hash tile into a directory that was just emptied.
-	apitest.Eventually(t, "the directory is removed", func() bool { return os.RemoveAll(n.AuditDir()) == nil })
+	poll.Eventually(t, "the directory is removed", func() bool { return os.RemoveAll(n.AuditDir()) == nil })
 	wantUnavailable(t, n, "removed, renamed or replaced")
 	n.Stop()
 	n.Forget()
@@ -248,7 +249,7 @@ func TestDataDiskFull(t *testing.T) {
 		t.Errorf("signing with a full disk under the data: %s", r)
 	}
 	free()
-	apitest.Eventually(t, "writes resume", func() bool {
+	poll.Eventually(t, "writes resume", func() bool {
 		return n.Post("transit/keys/after", n.Root(), object{"type": "ed25519"}).Status == 200
 	})
 	n.Restart()

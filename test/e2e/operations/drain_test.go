@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A graceful stop refuses new connections and completes in-flight requests, including writes. The
@@ -33,7 +34,7 @@ func TestShutdownCompletesInFlightRequests(t *testing.T) {
 		defer close(stopped)
 		n.Stop() // Stop fails the test unless the exit status is 0
 	}()
-	apitest.Eventually(t, "the node takes no connection any more", func() bool {
+	poll.Eventually(t, "the node takes no connection any more", func() bool {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
 			_ = conn.Close()
@@ -91,7 +92,7 @@ func TestHeldConnectionsDoNotLockOutClients(t *testing.T) {
 	t.Parallel()
 	n := fixture.NodeWithKeys(t, apitest.Connections(40))
 	t.Cleanup(func() { // runs after the connections are closed, which the node notices a moment later
-		apitest.Eventually(t, "the node has room for connections", func() bool {
+		poll.Eventually(t, "the node has room for connections", func() bool {
 			n.CloseIdle()
 			return n.Get("sys/init", "").Status == 200
 		})

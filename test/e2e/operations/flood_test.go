@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // floodRequest describes a request that an unauthenticated client sends repeatedly.
@@ -70,7 +71,7 @@ func floodWhileSigning(t *testing.T, floods []floodRequest) {
 	s.Stop(t)
 	signed := s.Signed.Load()
 	counted := map[string]int64{}
-	apitest.Eventually(t, "everything is recorded or counted", func() bool {
+	poll.Eventually(t, "everything is recorded or counted", func() bool {
 		clear(counted)
 		for _, r := range fixture.Records(t, n, func(audit.Parsed) bool { return true })[before:] {
 			if r.Operation == "audit/refused" {

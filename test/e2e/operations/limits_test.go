@@ -17,6 +17,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // dialRaw opens a connection and writes text to it.
@@ -161,7 +162,7 @@ func TestBodiesShareABudget(t *testing.T) {
 		}
 		release(callers)
 	}
-	apitest.Eventually(t, "the budget comes back", func() bool {
+	poll.Eventually(t, "the budget comes back", func() bool {
 		return sign() == 200 && n.Do("PUT", "sys/verify-share", "", object{"key": n.Shares()[0]}).Status == 200
 	})
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 var updateMetrics = flag.Bool("update", false, "write docs/monitoring/metrics.md")
@@ -60,10 +61,10 @@ func TestMonitoring(t *testing.T) {
 	c.Settle()
 	leader, follower := c.Leader(), c.Followers()[0]
 	leader.Must("sys/quotas/rate-limit/all", object{"rate": 10000})
-	apitest.Eventually(t, "the seal's token is known", func() bool { return leader.Get("sys/seal-status", "").At("seal_token_ttl") != nil })
+	poll.Eventually(t, "the seal's token is known", func() bool { return leader.Get("sys/seal-status", "").At("seal_token_ttl") != nil })
 	leader.Must("sys/audit-log/checkpoint", nil)
-	apitest.Eventually(t, "autopilot has polled the follower", func() bool { return strings.Contains(fixture.Scrape(t, leader, ""), "signet_leader_unreachable{") })
-	apitest.Eventually(t, "the device has failed", func() bool {
+	poll.Eventually(t, "autopilot has polled the follower", func() bool { return strings.Contains(fixture.Scrape(t, leader, ""), "signet_leader_unreachable{") })
+	poll.Eventually(t, "the device has failed", func() bool {
 		return strings.Contains(fixture.Scrape(t, follower, ""), `signet_device_problem_info{cause="start_failed"`)
 	})
 	full := []string{fixture.Scrape(t, leader, ""), fixture.Scrape(t, follower, "")}

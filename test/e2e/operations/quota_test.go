@@ -22,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Parameters of the request floods in these tests. flooder is the source address. A flood lasts at
@@ -232,7 +233,7 @@ func checkFloodAudit(t *testing.T, n *apitest.Node, sent int64) {
 	t.Helper()
 	var single, summaries, counted int64
 	var first, last time.Time
-	apitest.Eventually(t, "everything is recorded or counted", func() bool {
+	poll.Eventually(t, "everything is recorded or counted", func() bool {
 		single, summaries, counted = 0, 0, 0
 		first = time.Time{}
 		for _, r := range fixture.Records(t, n, func(audit.Parsed) bool { return true }) {
@@ -310,13 +311,13 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	for i := range 200 {
 		wg.Go(func() { dribble(begun[i%len(begun)]) })
 	}
-	apitest.Eventually(t, "many slow connections are open", func() bool { return open.Load() >= 50 })
+	poll.Eventually(t, "many slow connections are open", func() bool { return open.Load() >= 50 })
 	s := startPacedSigner(t, n)
-	apitest.Eventually(t, "100 signatures beside slow connections", func() bool { return s.signed.Load() >= 100 || s.failure.Load() != nil })
+	poll.Eventually(t, "100 signatures beside slow connections", func() bool { return s.signed.Load() >= 100 || s.failure.Load() != nil })
 	// An operator can configure a rate limit while the slow connections are open.
 	apitest.WantStatus(t, n.Post("sys/quotas/rate-limit/strangers", n.Root(), object{"rate": floodRate}), 204)
 	before := s.signed.Load()
-	apitest.Eventually(t, "50 signatures more", func() bool { return s.signed.Load() >= before+50 || s.failure.Load() != nil })
+	poll.Eventually(t, "50 signatures more", func() bool { return s.signed.Load() >= before+50 || s.failure.Load() != nil })
 	s.stop(t)
 	close(quit)
 	wg.Wait()

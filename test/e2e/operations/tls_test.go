@@ -17,6 +17,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestATLSNode(t *testing.T) {
@@ -130,7 +131,7 @@ func TestHangupReloadsTheLogLevel(t *testing.T) {
 	apitest.NoError(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
 	// Each reload logs a message at level info. Once the log level is error, that message no longer
 	// appears.
-	apitest.Eventually(t, "nothing is logged at level error", func() bool {
+	poll.Eventually(t, "nothing is logged at level error", func() bool {
 		before := n.Log()
 		apitest.NoError(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
 		time.Sleep(100 * time.Millisecond)
@@ -138,11 +139,11 @@ func TestHangupReloadsTheLogLevel(t *testing.T) {
 	})
 	n.Configure(`log_level = "loud"`)
 	apitest.NoError(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
-	apitest.Eventually(t, "an unknown level is in the log", func() bool { return strings.Contains(n.Log(), "is unknown; use trace") })
+	poll.Eventually(t, "an unknown level is in the log", func() bool { return strings.Contains(n.Log(), "is unknown; use trace") })
 	n.Configure(`log_level = "info"`)
 	before := len(n.Log())
 	apitest.NoError(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
-	apitest.Eventually(t, "the reload is in the log again", func() bool {
+	poll.Eventually(t, "the reload is in the log again", func() bool {
 		return strings.Contains(n.Log()[before:], "reloaded the certificate and the log level")
 	})
 }

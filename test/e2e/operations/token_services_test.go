@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // TestTokenServices follows move-signing-key.md on a cluster. PyJWT verifies the tokens of all five programs across a
@@ -92,7 +93,7 @@ print(jwt.encode({}, open("old.pem").read(), "RS256", {"kid": "2024-01"}))'`)
 
 	sh.run("signet key config tokens --deletion-allowed; signet key delete tokens")
 	for name, url := range urls {
-		apitest.Eventually(t, name+" stops publishing the deleted key", func() bool {
+		poll.Eventually(t, name+" stops publishing the deleted key", func() bool {
 			return !strings.Contains(sh.run(`curl -sS "$1/token" "$1/jwks.json"`, url), `"kid"`)
 		})
 	}
@@ -171,7 +172,7 @@ func (s guideShell) startService(command []string, env ...string) string {
 		_ = cmd.Wait()
 	})
 
-	apitest.Eventually(s.t, "the token service listens", func() bool {
+	poll.Eventually(s.t, "the token service listens", func() bool {
 		connection, err := net.Dial("tcp", address)
 		return err == nil && connection.Close() == nil
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestRotateBarrier(t *testing.T) {
@@ -132,9 +133,9 @@ func TestBarrierRotatesByUse(t *testing.T) {
 	if failed != nil {
 		t.Fatal(failed)
 	}
-	apitest.Eventually(t, "the term rotates", func() bool { return fixture.BarrierVersion(t, n) == 2 })
+	poll.Eventually(t, "the term rotates", func() bool { return fixture.BarrierVersion(t, n) == 2 })
 	var auto []audit.Parsed
-	apitest.Eventually(t, "the outcome is recorded", func() bool {
+	poll.Eventually(t, "the outcome is recorded", func() bool {
 		auto = fixture.Records(t, n, func(r audit.Parsed) bool { return r.Operation == "sys/rotate" })
 		return len(auto) >= 2
 	})

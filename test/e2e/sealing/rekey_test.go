@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func awaitMissedRekey(c *apitest.Cluster, n *apitest.Node, generation int) {
@@ -154,7 +155,7 @@ func TestBackupsFromBeforeRekey(t *testing.T) {
 	n.Restart()
 	c.Unseal(n)
 	var before []string
-	apitest.Eventually(t, "a scheduled backup", func() bool { before, _ = fixture.ScheduledSnapshots(t, dir); return len(before) == 1 })
+	poll.Eventually(t, "a scheduled backup", func() bool { before, _ = fixture.ScheduledSnapshots(t, dir); return len(before) == 1 })
 	old := n.Shares()
 	fixture.PrepareRekey(t, n).Finish()
 	after := fixture.WriteFile(t, filepath.Join(dir, "signet-20990101T000000Z-99.snapshot"), fixture.SaveBackup(t, n))

@@ -23,6 +23,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const restartedLine = "node restarted to clear its memory"
@@ -148,7 +149,7 @@ func TestSealSurvivesAFailedStart(t *testing.T) {
 	n := apitest.New(t, apitest.SealedBy(fixture.ExecSeal([]string{wrap, "to wrap"}, []string{unwrap})))
 
 	holdRestart(t, n, func() { apitest.NoError(t, os.Chmod(unwrap, 0o600)) })
-	apitest.Eventually(t, "the start fails", func() bool { return strings.Contains(n.Log(), "can't start again") })
+	poll.Eventually(t, "the start fails", func() bool { return strings.Contains(n.Log(), "can't start again") })
 
 	apitest.NoError(t, os.Chmod(unwrap, 0o700))
 	awaitUnsealError(t, n, "an operator sealed this node")
@@ -163,7 +164,7 @@ func TestSealSurvivesAFailedExec(t *testing.T) {
 	holdRestart(t, n, func() { apitest.NoError(t, os.Chmod(program, 0o600)) })
 	n.Unseal()
 
-	apitest.Eventually(t, "the failure is logged", func() bool { return strings.Contains(n.Log(), "may remain") })
+	poll.Eventually(t, "the failure is logged", func() bool { return strings.Contains(n.Log(), "may remain") })
 	if strings.Contains(n.Log(), restartedLine) {
 		t.Error("the log claims that the memory was cleared")
 	}
@@ -174,7 +175,7 @@ func TestSealWithSignals(t *testing.T) {
 	n := apitest.New(t)
 
 	keptAliveClient(t, n, false)("sys/seal", "", http.StatusNoContent)
-	apitest.Eventually(t, "the node restarts despite SIGHUP", func() bool {
+	poll.Eventually(t, "the node restarts despite SIGHUP", func() bool {
 		n.Signal(syscall.SIGHUP)
 		return strings.Contains(n.Log(), restartedLine)
 	})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A node renews its transit seal token and warns if the token will expire. A second Signet server
@@ -35,7 +36,7 @@ func TestSealTokenLifetime(t *testing.T) {
 	install(external.Token)
 	n := apitest.New(t, apitest.SealedBy(external.HCLOf("unseal", fmt.Sprintf("token_file = %q", file))))
 	n.TrackSecret("the token of the seal", capped)
-	apitest.Eventually(t, "a warning about an ordinary token", func() bool { return n.Get("sys/health", "").Text("seal_warning") != "" })
+	poll.Eventually(t, "a warning about an ordinary token", func() bool { return n.Get("sys/health", "").Text("seal_warning") != "" })
 
 	var before int
 	retryStep(t, func() {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // approvalGuideBlock returns the first code block of the approval guide that contains the words.
@@ -131,7 +132,7 @@ func TestApprovalGuide(t *testing.T) {
 	release := job.start(waiting, "bash -euo pipefail job.sh")
 	time.Sleep(2*time.Minute - age)
 	jwt := <-served
-	apitest.Eventually(t, "the JWT expires", func() bool { return logIn(jwt).Status != http.StatusOK })
+	poll.Eventually(t, "the JWT expires", func() bool { return logIn(jwt).Status != http.StatusOK })
 	approve(release, approvalGuideBlock(t, "approval read")+approvalGuideBlock(t, "approval approve"))
 
 	const approveAny = `signet approval approve release "$ID"`

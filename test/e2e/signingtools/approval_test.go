@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
 	"github.com/signet-kms/signet/test/harness/oidcprovider"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const (
@@ -187,7 +188,7 @@ func TestExamplePostsRequestsToChat(t *testing.T) {
 	sign, ann := h.startWaiting(n, `<!channel> "1.2"`)
 	ann.fails("max_signatures", "signet approval request k --reason rejected --signatures 99")
 	ann.run("signet approval deny k " + sign.requestID())
-	apitest.Eventually(t, "the sink has the denial", func() bool { return h.command(`grep approvals/deny "$SINK"`).Run() == nil })
+	poll.Eventually(t, "the sink has the denial", func() bool { return h.command(`grep approvals/deny "$SINK"`).Run() == nil })
 
 	h.run(`"$SCRIPT" < "$SINK"`)
 	if len(messages) != 1 {

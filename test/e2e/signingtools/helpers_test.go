@@ -16,6 +16,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A host is a directory and an environment in which a test runs programs. Its token is the root token.
@@ -98,7 +99,7 @@ func (h *host) agent(flags string) *process {
 
 func (h *host) await(p *process, text string) {
 	h.Helper()
-	apitest.Eventually(h.T, "the program prints "+text, func() bool { return strings.Contains(p.log.String(), text) })
+	poll.Eventually(h.T, "the program prints "+text, func() bool { return strings.Contains(p.log.String(), text) })
 }
 
 // stop returns the exit code.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // TestNginx uses the configuration in docs/nginx-tls.md, with unprivileged workers.
@@ -50,7 +51,7 @@ func testNginx(t *testing.T, keyType string) {
 	reload := func() {
 		reloads++
 		apitest.NoError(t, nginx.Process.Signal(syscall.SIGHUP))
-		apitest.Eventually(t, "both old workers exit", func() bool {
+		poll.Eventually(t, "both old workers exit", func() bool {
 			return strings.Count(nginx.log.String(), "exited with code 0") == 2*reloads
 		})
 	}
@@ -137,7 +138,7 @@ func (s *site) underLoad(name string, event func()) {
 	}()
 	more := func() {
 		goal := count.Load() + 50
-		apitest.Eventually(s.T, "more handshakes", func() bool { return count.Load() >= goal })
+		poll.Eventually(s.T, "more handshakes", func() bool { return count.Load() >= goal })
 	}
 	more()
 	event()

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // wrappingDuringUpgrade checks that an upgraded node refuses wrapping before the operation has any
@@ -23,7 +24,7 @@ func wrappingDuringUpgrade(t *testing.T, upgraded *apitest.Node) {
 	t.Helper()
 	refused := func(path string, body any, headers ...string) {
 		t.Helper()
-		apitest.Eventually(t, "cluster_level at "+path, func() bool {
+		poll.Eventually(t, "cluster_level at "+path, func() bool {
 			return upgraded.Do("POST", path, upgraded.Root(), body, headers...).Code() == "cluster_level"
 		})
 	}
@@ -37,7 +38,7 @@ func wrappingDuringUpgrade(t *testing.T, upgraded *apitest.Node) {
 // them as missing.
 func tracesDuringUpgrade(t *testing.T, upgraded *apitest.Node) {
 	t.Helper()
-	apitest.Eventually(t, "a traced search covers all nodes", func() bool {
+	poll.Eventually(t, "a traced search covers all nodes", func() bool {
 		r := upgraded.Do("GET", "sys/audit/search?operation=sys/init", upgraded.Root(), nil, wire.HeaderCorrelationID, "job")
 		return r.Status == 200 && r.At("data", "incomplete") != true
 	})

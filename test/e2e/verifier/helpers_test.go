@@ -16,11 +16,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/verify"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 type object = map[string]any
@@ -38,15 +38,6 @@ func encode(text string) string { return base64.RawURLEncoding.EncodeToString([]
 
 func segment(token string, at int) string {
 	return string(must(base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[at])))
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !holds(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("timed out: " + what)
-		}
-	}
 }
 
 // node is a development server, whose address nobody else gets after it is killed.
@@ -144,7 +135,7 @@ func (i *issuer) issue(profile string) (token, kid string) {
 func (i *issuer) reason(token string, scopes ...string) string {
 	i.t.Helper()
 	var err error
-	eventually(i.t, "the node answers", func() bool {
+	poll.Eventually(i.t, "the node answers", func() bool {
 		_, err = i.v.Verify(i.t.Context(), token, scopes...)
 		return !errors.Is(err, verify.ErrUnavailable)
 	})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/verify"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A rotation takes a lead time, so 40 issuers rotate side by side, 5 times each. Meanwhile another issuer's token uses
@@ -47,7 +48,7 @@ func TestNoGoodTokenIsRefused(t *testing.T) {
 			n.post(t, "jwt/rotate/"+i.name, nil)
 		}
 		waiting := slices.Clone(all)
-		eventually(t, "the next versions sign", func() bool {
+		poll.Eventually(t, "the next versions sign", func() bool {
 			waiting = slices.DeleteFunc(waiting, signsWithNewKey)
 			return len(waiting) == 0
 		})
@@ -55,7 +56,7 @@ func TestNoGoodTokenIsRefused(t *testing.T) {
 
 	n.Kill()
 	for _, i := range all {
-		eventually(t, "the Verifier finds Signet down", func() bool {
+		poll.Eventually(t, "the Verifier finds Signet down", func() bool {
 			_, err := i.v.Verify(t.Context(), unknown)
 			return errors.Is(err, verify.ErrUnavailable)
 		})

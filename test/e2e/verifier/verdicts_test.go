@@ -35,6 +35,7 @@ import (
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/verify"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestSameVerdicts(t *testing.T) {
@@ -211,7 +212,7 @@ func changesOfKeys(t *testing.T, n node) {
 	i.want("the first key", first, "", "")
 	n.post(t, "jwt/rotate/changing", object{"alg": "ML-DSA-44"})
 	var second, secondKID string
-	eventually(t, "the next version signs", func() bool {
+	poll.Eventually(t, "the next version signs", func() bool {
 		second, secondKID = i.issue("access")
 		return secondKID != firstKID
 	})
@@ -220,14 +221,14 @@ func changesOfKeys(t *testing.T, n node) {
 	i.want("old_algorithm_under_new_kid", encode(`{"alg":"ES256","kid":"`+secondKID+`"}`)+first[strings.IndexByte(first, '.'):], "bad_signature", "bad_signature")
 
 	n.post(t, "jwt/compromise/changing", object{"kid": firstKID})
-	eventually(t, "the compromised key is gone", func() bool { return i.reason(first) != "" })
+	poll.Eventually(t, "the compromised key is gone", func() bool { return i.reason(first) != "" })
 	i.want("a compromised key", first, "key_compromised", "unknown_key") // a JWKS does not say why a key has left
 	i.want("the other key", second, "", "")
 
 	if err := n.api.Call(t.Context(), "DELETE", "jwt/issuers/changing", nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a deleted issuer's keys are gone", func() bool {
+	poll.Eventually(t, "a deleted issuer's keys are gone", func() bool {
 		_, err := i.v.Verify(t.Context(), second)
 		return errors.Is(err, verify.ErrUnavailable) && strings.Contains(err.Error(), "not_found")
 	})
@@ -249,7 +250,7 @@ func revocation(t *testing.T, n node) {
 		i.want("a revoked token", revoked, "revoked", "revoked", "write")
 	}
 	wrong := i.verifier(verify.CheckRevocation(verify.Revocation{RoleID: roleID, SecretID: "wrong", WhenDown: verify.Accept}))
-	eventually(t, "wrong credentials are no outage", func() bool {
+	poll.Eventually(t, "wrong credentials are no outage", func() bool {
 		_, err := wrong.Verify(t.Context(), revoked)
 		return errors.Is(err, verify.ErrUnavailable) && strings.Contains(err.Error(), "401")
 	})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Cluster is a raft cluster of nodes. A method called on one of its Nodes affects only that node.
@@ -150,10 +151,8 @@ const clusterTimeout = 30 * time.Second
 // Eventually polls a condition, and fails the test if it does not become true in time.
 func (c *Cluster) Eventually(label string, is func() bool) {
 	c.t.Helper()
-	for end := time.Now().Add(clusterTimeout); !is(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			c.t.Fatalf("timed out waiting until: %s\n%s", label, c.State())
-		}
+	if !poll.Within(clusterTimeout, is) {
+		c.t.Fatalf("timed out waiting until: %s\n%s", label, c.State())
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 // WantStatus checks the status and returns r.
@@ -88,17 +87,6 @@ func Strings(r Reply, names ...string) []string {
 		out = append(out, fmt.Sprint(v))
 	}
 	return out
-}
-
-// Eventually polls cond for up to a minute and fails the test if it never holds.
-func Eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(60 * time.Second); !cond(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("never happened: %s", what)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
 }
 
 // NoError stops the test if any of the errors is not nil.

@@ -23,6 +23,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 const (
@@ -62,15 +63,6 @@ func writeFile(t *testing.T, dir, name, text string) (path string) {
 	return path
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(timeout); !holds(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
-
 // serve runs a program with only the given environment until the test ends, and waits until it listens.
 func serve(t *testing.T, name, address string, env []string, program string, args ...string) {
 	t.Helper()
@@ -85,7 +77,7 @@ func serve(t *testing.T, name, address string, env []string, program string, arg
 		<-exited
 		log.PrintIfFailed(t, name)
 	})
-	eventually(t, name+" listens", func() bool {
+	poll.Eventually(t, name+" listens", func() bool {
 		select {
 		case <-exited:
 			t.Fatalf("%s has exited", name)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/kube"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Unmodified relying parties know the issuer only by its URL, and have the settings that
@@ -71,7 +72,7 @@ func (s *site) testOAuth2Proxy(t *testing.T) {
 		t.Fatalf("the callback answers %s: %s", r.Status, r.text)
 	}
 	tokens := map[string]bool{}
-	eventually(t, "it has refreshed twice", func() bool {
+	poll.Eventually(t, "it has refreshed twice", func() bool {
 		r, seen := v.do("GET", home, ""), http.Header{}
 		if json.Unmarshal([]byte(r.text), &seen) != nil || seen.Get("X-Forwarded-User") != "user:alice" ||
 			seen.Get("X-Forwarded-Email") != "alice@example.com" || seen.Get("X-Forwarded-Preferred-Username") != "alice" {
@@ -85,7 +86,7 @@ func (s *site) testOAuth2Proxy(t *testing.T) {
 	}
 
 	s.node.Must("jwt/revoke/acme", object{"sub": "user:alice", "client_id": "wiki"})
-	eventually(t, "it has noticed the withdrawal", func() bool { return v.do("GET", home, "").StatusCode == http.StatusForbidden })
+	poll.Eventually(t, "it has noticed the withdrawal", func() bool { return v.do("GET", home, "").StatusCode == http.StatusForbidden })
 }
 
 // goParty is a relying party made of go-oidc and x/oauth2.
@@ -170,13 +171,13 @@ func (s *site) testChangeOfAlgorithm(t *testing.T) {
 	must(t, err)
 	restartedProxy := s.startOAuth2Proxy(t, "restarted")
 	after := before
-	eventually(t, "the issuer signs with RS256", func() bool {
+	poll.Eventually(t, "the issuer signs with RS256", func() bool {
 		after = p.refresh(after)
 		header, _ := decode(t, idTokenOf(after))
 		return header["alg"] == "RS256"
 	})
 
-	eventually(t, "kube-apiserver accepts the ID token", func() bool { return review(idTokenOf(after))["username"] == "alice@example.com" })
+	poll.Eventually(t, "kube-apiserver accepts the ID token", func() bool { return review(idTokenOf(after))["username"] == "alice@example.com" })
 	for name, token := range map[string]string{"an ID token with ES256": idTokenOf(before), "the access token": after.AccessToken} {
 		if user := review(token); user["username"] != nil {
 			t.Errorf("kube-apiserver takes %s for %v", name, user)

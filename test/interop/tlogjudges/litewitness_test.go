@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func tool(name string) func() (string, error) {
@@ -73,7 +74,7 @@ func (w *litewitness) start() {
 	cmd.Stderr = &w.log
 	check(w.t, cmd.Start())
 	w.cmd = cmd
-	eventually(w.t, "litewitness listens", func() bool {
+	poll.Eventually(w.t, "litewitness listens", func() bool {
 		conn, err := net.Dial("tcp", w.address)
 		return err == nil && conn.Close() == nil
 	})

@@ -15,12 +15,14 @@ import (
 	"filippo.io/torchwood"
 	"github.com/transparency-dev/tessera/client"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // cosigned returns a receipt that came without a warning.
 func (n *node) cosigned() (receipt string) {
 	n.t.Helper()
-	eventually(n.t, "all witnesses cosign", func() bool {
+	poll.Eventually(n.t, "all witnesses cosign", func() bool {
 		var warnings []string
 		receipt, warnings = n.prove()
 		return len(warnings) == 0
@@ -62,7 +64,7 @@ func TestReceiptsHaveTheCosignaturesThatTheTrustFileDemands(t *testing.T) {
 	b.ctl("add-log", "-origin", l.Origin)
 	var receipt string
 	var warnings []string
-	eventually(t, "one witness cosigns and the other refuses", func() bool {
+	poll.Eventually(t, "one witness cosigns and the other refuses", func() bool {
 		receipt, warnings = n.prove()
 		return len(warnings) == 1 && n.status().Witnesses[1].Unregistered
 	})
@@ -94,13 +96,13 @@ func TestReceiptsHaveTheCosignaturesThatTheTrustFileDemands(t *testing.T) {
 	provers.Wait()
 
 	fetcher, key := n.monitor(l)
-	eventually(t, "a monitor gets the cosignatures", func() bool {
+	poll.Eventually(t, "a monitor gets the cosignatures", func() bool {
 		_, _, signed, err := client.FetchCheckpoint(t.Context(), fetcher.ReadCheckpoint, key, l.Origin)
 		check(t, err)
 		return len(signed.UnverifiedSigs) == 2
 	})
 
-	eventually(t, "the last checkpoint before a stop is cosigned", func() bool { // a stop waits only two seconds
+	poll.Eventually(t, "the last checkpoint before a stop is cosigned", func() bool { // a stop waits only two seconds
 		n.write(1)
 		n.stop()
 		out, code := n.cli("audit", "verify", filepath.Join(n.dir, "audit"), "--trust", trustFile)
@@ -137,7 +139,7 @@ func TestWitnessCatchesANodeThatIsRolledBack(t *testing.T) {
 				t.Fatalf("without its witness the node cannot know, yet verify exits with %d", code)
 			}
 			w.start()
-			eventually(t, "the witness causes a finding", func() bool {
+			poll.Eventually(t, "the witness causes a finding", func() bool {
 				n.prove()
 				return len(n.status().Findings) > 0
 			})
@@ -146,7 +148,7 @@ func TestWitnessCatchesANodeThatIsRolledBack(t *testing.T) {
 			n.stop()
 			n.start()
 			n.write(400)
-			eventually(t, "the witness refuses the proof", func() bool {
+			poll.Eventually(t, "the witness refuses the proof", func() bool {
 				_, warnings := n.prove()
 				return len(warnings) == 1 && strings.Contains(warnings[0], "does not continue")
 			})
@@ -179,7 +181,7 @@ func TestRestartsAndKillsAreNoFork(t *testing.T) {
 			for n.Call(t.Context(), "POST", "sys/audit-log/checkpoint", nil, nil) == nil {
 			}
 		})
-		eventually(t, "the witness moves on", func() bool { return n.status().Witnesses[0].Size > l.Committed })
+		poll.Eventually(t, "the witness moves on", func() bool { return n.status().Witnesses[0].Size > l.Committed })
 		switch i % 4 {
 		case 0:
 			n.stop()
@@ -220,7 +222,7 @@ func TestWitnessReturnsAfterItsRecordsWerePruned(t *testing.T) {
 	w.kill()
 	held := n.status().Witnesses[0]
 	n.write(520)
-	eventually(t, "no earlier head keeps the tile of the witness's size", func() bool {
+	poll.Eventually(t, "no earlier head keeps the tile of the witness's size", func() bool {
 		if _, warnings := n.prove(); len(warnings) != 1 {
 			t.Fatalf("without its witness a receipt has the warnings %q", warnings)
 		}
@@ -235,7 +237,7 @@ func TestWitnessReturnsAfterItsRecordsWerePruned(t *testing.T) {
 	l := n.status()
 	fetcher, _ := n.monitor(l)
 	n.call("POST", "transit/keys/k", map[string]string{"type": "ed25519"}, nil)
-	eventually(t, "pruning has passed the witness's tile", func() bool {
+	poll.Eventually(t, "pruning has passed the witness's tile", func() bool {
 		batch := make([]map[string]string, 1000)
 		for i := range batch {
 			batch[i] = map[string]string{"input": rand.Text()[:24]}

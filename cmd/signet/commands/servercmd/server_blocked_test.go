@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -90,10 +91,10 @@ func TestHealthNamesABlockedLogUntilItIsRead(t *testing.T) {
 
 	health := p.ready() + "/v1/sys/health"
 	stalled := func() bool { return strings.Contains(respond(t, "GET", health, ""), "server_log") }
-	pollUntil(t, "health names the stall", stalled)
+	poll.Eventually(t, "health names the stall", stalled)
 
 	go func() { _, _ = io.Copy(io.Discard, reader) }()
-	pollUntil(t, "the stall is over", func() bool { return !stalled() })
+	poll.Eventually(t, "the stall is over", func() bool { return !stalled() })
 	p.stop()
 }
 
@@ -141,7 +142,7 @@ func TestANodeStopsWhileABackupIsBlocked(t *testing.T) {
 	noErrors(t, syscall.Mkfifo(pipe, 0o600))
 	replaced := map[string]bool{}
 	var writer *os.File
-	pollUntil(t, "the schedule reads the pipe", func() bool {
+	poll.Eventually(t, "the schedule reads the pipe", func() bool {
 		files, err := filepath.Glob(filepath.Join(p.Dir, "data/snapshots/*.tombstones"))
 		noErrors(t, err)
 		for _, file := range files {

@@ -18,21 +18,13 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func noErrors(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func pollUntil(t *testing.T, condition string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(30 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("timed out waiting until " + condition)
-		}
 	}
 }
 
@@ -68,7 +60,7 @@ func (p *serverProcess) ready() (url string) {
 
 func (p *serverProcess) awaitAuditRecord(text string) {
 	p.t.Helper()
-	pollUntil(p.t, "the audit log has "+text, func() bool {
+	poll.Eventually(p.t, "the audit log has "+text, func() bool {
 		records, _ := os.ReadFile(filepath.Join(p.Dir, "data/audit/audit.log"))
 		return strings.Contains(string(records), text)
 	})
