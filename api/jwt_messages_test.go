@@ -1,9 +1,6 @@
 package api_test
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/x509"
 	"encoding/base64"
 	"fmt"
 	"net/url"
@@ -12,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestResourceMayBeRepeated(t *testing.T) {
@@ -291,7 +289,7 @@ func TestSettingsWithoutEffectGetWarnings(t *testing.T) {
 			recipient(fields{"kid": "k", "x": otherKey.Value("keys.0.x"), "y": otherKey.Value("keys.0.y")}),
 			"same kid as the previous key",
 		},
-		{profilePath, recipient(fields{"x5c": [][]byte{selfSigned(t)}}), "x5c is for another key"},
+		{profilePath, recipient(fields{"x5c": [][]byte{testca.SelfSigned(t, "").Raw}}), "x5c is for another key"},
 		{
 			clientsPath + "web",
 			resttest.ConfidentialClient().With(fields{"grant_types": []string{"client_credentials"}}),
@@ -314,16 +312,6 @@ func TestSettingsWithoutEffectGetWarnings(t *testing.T) {
 	}
 
 	p.Delete("jwt/issuers/acme/profiles/stock").WantOK().WantWarning("still uses the deleted profile")
-}
-
-func selfSigned(t *testing.T) []byte {
-	t.Helper()
-	public, private, _ := ed25519.GenerateKey(nil)
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return der
 }
 
 // The message for a syntax error in claims or a profile gives the position, but does not quote the

@@ -1,11 +1,7 @@
 package client
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"net/http"
@@ -13,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // someJWT returns a text in the form of a JWT, which ends in mark.
@@ -88,16 +84,10 @@ func TestCertLoginPresentsTheCurrentCertificate(t *testing.T) {
 	dir := t.TempDir()
 	cfg.ClientCert, cfg.ClientKey = filepath.Join(dir, "crt"), filepath.Join(dir, "key")
 	replace := func(name string, withKey bool) {
-		public, private, _ := ed25519.GenerateKey(nil)
-		template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour)}
-		cert, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-		key, keyErr := x509.MarshalPKCS8PrivateKey(private)
-		if err != nil || keyErr != nil {
-			t.Fatal(err, keyErr)
-		}
-		writeFile(t, cfg.ClientCert, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}))
+		cert := testca.SelfSigned(t, name)
+		writeFile(t, cfg.ClientCert, []byte(cert.PEM()))
 		if withKey {
-			writeFile(t, cfg.ClientKey, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
+			writeFile(t, cfg.ClientKey, []byte(cert.KeyPEM(t)))
 		}
 	}
 	replace("first", true)

@@ -2,11 +2,7 @@ package wrap
 
 import (
 	"bytes"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -19,6 +15,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func must(t *testing.T, err error) {
@@ -115,16 +113,10 @@ func TestTransitRereadsTLSFiles(t *testing.T) {
 		must(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 	}
 	issue := func(name string) []byte {
-		public, private, err := ed25519.GenerateKey(nil)
-		must(t, err)
-		template := &x509.Certificate{Subject: pkix.Name{CommonName: name}}
-		cert, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-		must(t, err)
-		key, err := x509.MarshalPKCS8PrivateKey(private)
-		must(t, err)
-		write(c.ClientCert, "CERTIFICATE", cert)
-		write(c.ClientKey, "PRIVATE KEY", key)
-		return cert
+		cert := testca.SelfSigned(t, name)
+		write(c.ClientCert, "CERTIFICATE", cert.Raw)
+		must(t, os.WriteFile(c.ClientKey, []byte(cert.KeyPEM(t)), 0o600))
+		return cert.Raw
 	}
 	write(c.CACert, "CERTIFICATE", issue("first"))
 	tr := transit(t, c)

@@ -1,8 +1,6 @@
 package rest
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
@@ -12,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 const listedPeer, unlistedPeer = "10.0.0.5:1", "10.0.1.5:1"
@@ -93,17 +93,10 @@ func TestCertificatesFromAProxy(t *testing.T) {
 	var certs []*x509.Certificate
 	var inPEM, inBase64 []string
 	for range 3 {
-		public, private, _ := ed25519.GenerateKey(nil)
-		der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cert, err := x509.ParseCertificate(der)
-		if err != nil {
-			t.Fatal(err)
-		}
-		certs, inBase64 = append(certs, cert), append(inBase64, base64.StdEncoding.EncodeToString(der))
-		inPEM = append(inPEM, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
+		cert := testca.SelfSigned(t, "")
+		certs = append(certs, cert.Certificate)
+		inBase64 = append(inBase64, base64.StdEncoding.EncodeToString(cert.Raw))
+		inPEM = append(inPEM, cert.PEM())
 	}
 	own := certs[2:]
 	for i, c := range []struct {

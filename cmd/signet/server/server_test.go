@@ -20,9 +20,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/api"
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func noErrors(t *testing.T, errs ...error) {
@@ -34,7 +34,7 @@ func noErrors(t *testing.T, errs ...error) {
 
 func TestHandshakeAsksForCertificatesOnlyIfTold(t *testing.T) {
 	t.Parallel()
-	node, known, unknown := certtest.Write(t, -time.Hour, time.Hour), certtest.Write(t, -time.Hour, time.Hour), certtest.Write(t, -time.Hour, time.Hour)
+	node, known, unknown := testca.WriteSelfSigned(t, -time.Hour, time.Hour), testca.WriteSelfSigned(t, -time.Hour, time.Hour), testca.WriteSelfSigned(t, -time.Hour, time.Hour)
 	const refused = -1
 	for lines, want := range map[string][3]int{ // certificates that arrive from each client below
 		``:                                 {0, 0, 0},

@@ -3,14 +3,9 @@
 package access_test
 
 import (
-	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"io"
-	"math/big"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -27,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/poll"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 const gatewayConfs = "../../../deploy/gateway"
@@ -207,18 +203,12 @@ func (x *gatewayFixture) refuses(what string, status int, challenge, path string
 // 127.0.0.1, with its key.
 func privateCA(t *testing.T) (ca, cert, key string) {
 	t.Helper()
-	ca, caKey := fixture.Certificate(t)
-	issuer, err := tls.LoadX509KeyPair(ca, caKey)
-	apitest.NoError(t, err)
-	cert, key = fixture.Certificate(t) // for its key
-	own, err := tls.LoadX509KeyPair(cert, key)
-	apitest.NoError(t, err)
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
-		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "node"}, NotBefore: issuer.Leaf.NotBefore, NotAfter: issuer.Leaf.NotAfter,
-		DNSNames: []string{"signet.example"}, IPAddresses: issuer.Leaf.IPAddresses, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}, issuer.Leaf, own.Leaf.PublicKey, issuer.PrivateKey)
-	apitest.NoError(t, err)
-	return ca, fixture.WriteFile(t, cert, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), key
+	root := testca.Root(t, "Example CA")
+	node := root.Client(t, "node", testca.ForLoopback, func(c *testca.Cert) {
+		c.DNSNames = []string{"signet.example"}
+		c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	}).Write(t)
+	return root.Write(t).CertFile, node.CertFile, node.KeyFile
 }
 
 // forgedHeaders are what a client may send to pose as another, or to change the question to Signet.

@@ -8,14 +8,10 @@ package oidcprovider
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"embed"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"io"
 	"net"
@@ -27,9 +23,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // The client's credentials.
@@ -115,17 +111,11 @@ func install(t testing.TB) string {
 
 func certificate(t testing.TB) (certPEM, keyPEM string) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template := &x509.Certificate{
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
-		IPAddresses: []net.IP{net.ParseIP(host)}, IsCA: true, BasicConstraintsValid: true,
-	}
-	template.Subject.CommonName = "oidc-provider"
-	cert, certErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	der, keyErr := x509.MarshalPKCS8PrivateKey(key)
-	must(t, certErr, keyErr)
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
+	cert := testca.Root(t, "oidc-provider", func(c *testca.Cert) {
+		c.IPAddresses = []net.IP{net.ParseIP(host)}
+		c.KeyUsage |= x509.KeyUsageDigitalSignature
+	})
+	return cert.PEM(), cert.KeyPEM(t)
 }
 
 // LogIn does what a person does in a new browser: it opens authURL, signs in and consents. It returns

@@ -1,4 +1,4 @@
-// Package testca makes certificates and CRLs for tests of client authentication.
+// Package testca makes certificates and CRLs for tests.
 package testca
 
 import (
@@ -24,9 +24,15 @@ type Cert struct {
 type Change func(*Cert)
 
 // Root returns a self-signed CA.
-func Root(t testing.TB, name string) *Cert {
+func Root(t testing.TB, name string, changes ...Change) *Cert {
 	t.Helper()
-	return (*Cert)(nil).CA(t, name)
+	return (*Cert)(nil).CA(t, name, changes...)
+}
+
+// SelfSigned returns a self-signed certificate that isn't a CA.
+func SelfSigned(t testing.TB, commonName string, changes ...Change) *Cert {
+	t.Helper()
+	return (*Cert)(nil).Client(t, commonName, changes...)
 }
 
 // CA returns an intermediate CA below parent.

@@ -3,17 +3,11 @@
 package recipes
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/json"
-	"encoding/pem"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -25,6 +19,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/signet-kms/signet/test/harness/kube"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // identities are the parties that vouch for clients: a CI system, a Kubernetes cluster and a CA. The
@@ -53,12 +48,14 @@ func newIdentities(t *testing.T) *identities {
 
 func identitiesWithoutCluster(t *testing.T) *identities {
 	id := &identities{dir: t.TempDir()}
-	id.ca = id.certificate(t, "ca", &x509.Certificate{Subject: pkix.Name{CommonName: "Example CA"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
-	server := id.certificate(t, "server", &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
-	client := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
-	id.certificate(t, "web", &x509.Certificate{Subject: pkix.Name{CommonName: "web.shop.example"}, DNSNames: []string{"web.shop.example"}, ExtKeyUsage: client})
-	id.certificate(t, "other", &x509.Certificate{Subject: pkix.Name{CommonName: "other.example"}, ExtKeyUsage: client})
-	id.certificate(t, "spiffe", &x509.Certificate{URIs: []*url.URL{{Scheme: "spiffe", Host: "shop.example", Path: "/web"}}, ExtKeyUsage: client})
+	ca := testca.Root(t, "Example CA")
+	id.ca = id.save(t, "ca", ca)
+	server := id.save(t, "server", ca.Client(t, "", testca.ForLoopback))
+	id.save(t, "web", ca.Client(t, "web.shop.example", func(c *testca.Cert) { c.DNSNames = []string{"web.shop.example"} }))
+	id.save(t, "other", ca.Client(t, "other.example"))
+	id.save(t, "spiffe", ca.Client(t, "", func(c *testca.Cert) {
+		c.URIs = []*url.URL{{Scheme: "spiffe", Host: "shop.example", Path: "/web"}}
+	}))
 
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
@@ -101,22 +98,11 @@ func (id *identities) job(t *testing.T, changes object) string {
 	return token
 }
 
-// certificate writes a certificate and its key. The first one signs itself, and then the others.
-func (id *identities) certificate(t *testing.T, name string, template *x509.Certificate) tls.Certificate {
+// save writes a certificate and its key.
+func (id *identities) save(t *testing.T, name string, cert *testca.Cert) tls.Certificate {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(24*time.Hour)
-	parent, signer := template, any(key)
-	if id.ca.Leaf != nil {
-		parent, signer = id.ca.Leaf, id.ca.PrivateKey
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
-	must(t, err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(t, err)
-	id.write(t, name+".pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
-	id.write(t, name+".key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
+	id.write(t, name+".pem", cert.PEM())
+	id.write(t, name+".key", cert.KeyPEM(t))
 	return id.pair(t, name)
 }
 

@@ -7,7 +7,7 @@ import "regexp"
 // layers lists the layers from the top. No package imports one of a layer above its own. The longest
 // matching path decides, so a new package of operations, or of the state, needs no entry.
 var layers = []struct{ name, paths string }{
-	{"tests and tools", "scripts test docs/examples api/routetest api/internal/resttest cmd/signet/internal/certtest cmd/signet/internal/ptytest kms/internal/kmstest " +
+	{"tests and tools", "scripts test docs/examples api/routetest api/internal/resttest cmd/signet/internal/ptytest kms/internal/kmstest " +
 		"kms/internal/device/devicetest"},
 	{"binary", "cmd"},
 	{"HTTP", "api"},
@@ -83,19 +83,18 @@ var restricted = []struct {
 			"cmd/signet/commands/transitcmd/stream.go",                              // encrypts a user's file under a data key
 			"cmd/signet/commands/transitcmd/subject.go",                             // signs a request's template with a throwaway key
 			"cmd/signet/agent/ssh.go", "cmd/signet/commands/transitcmd/key_read.go", // encode SSH public keys and signatures
-			"cmd/signet/cli/input_ssh.go",                                                                          // parses SSH public keys
-			"client/import.go",                                                                                     // wraps a user's key for import
-			"client/dpop/prover.go",                                                                                // generates a client's own DPoP key
-			"client/verify/key_set.go",                                                                             // verifies ML-DSA, with public keys only
-			"client/savedtext/file.go",                                                                             // loads the TLS keys of listeners and clients
-			"cmd/signet/commands/keyfile/formats.go",                                                               // parses a user's key file for import
-			"cmd/signet/commands/keyfile/mldsa.go",                                                                 // does the same for ML-DSA
-			"cmd/signet/commands/keyfile/partner.go",                                                               // and for the forms that partners issue
-			"cmd/signet/commands/pgpcmd/secret_key.go",                                                             // and for OpenPGP keys
-			"scripts/support/benchmark/",                                                                           // generates throwaway keys for benchmarks
-			"cmd/signet/internal/certtest/",                                                                        // generates throwaway TLS keys for tests
-			"test/harness/fixture/",                                                                                // generates throwaway keys for tests
-			"test/harness/kube/", "test/harness/mockissuer/", "test/harness/oidcprovider/", "test/harness/testca/", // play other people's servers
+			"cmd/signet/cli/input_ssh.go",                                            // parses SSH public keys
+			"client/import.go",                                                       // wraps a user's key for import
+			"client/dpop/prover.go",                                                  // generates a client's own DPoP key
+			"client/verify/key_set.go",                                               // verifies ML-DSA, with public keys only
+			"client/savedtext/file.go",                                               // loads the TLS keys of listeners and clients
+			"cmd/signet/commands/keyfile/formats.go",                                 // parses a user's key file for import
+			"cmd/signet/commands/keyfile/mldsa.go",                                   // does the same for ML-DSA
+			"cmd/signet/commands/keyfile/partner.go",                                 // and for the forms that partners issue
+			"cmd/signet/commands/pgpcmd/secret_key.go",                               // and for OpenPGP keys
+			"scripts/support/benchmark/",                                             // generates throwaway keys for benchmarks
+			"test/harness/fixture/",                                                  // generates throwaway keys for tests
+			"test/harness/kube/", "test/harness/mockissuer/", "test/harness/testca/", // play other people's servers
 		},
 	},
 	{"C code stays in one package, which the default build leaves out", `^C\.`, []string{"kms/internal/keyring/libcrypto/binding.go"}},

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
 	"github.com/signet-kms/signet/test/harness/poll"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func noErrors(t *testing.T, errs ...error) {
@@ -94,7 +94,7 @@ func TestSIGHUPDuringStartup(t *testing.T) {
 	noErrors(t, syscall.Mkfifo(file, 0o600), p.Start())
 	pipe, err := os.OpenFile(file, os.O_WRONLY, 0)
 	noErrors(t, err)
-	_, err = pipe.WriteString(certtest.Write(t, 0, time.Hour).Listener() + `data_dir = "data"`)
+	_, err = pipe.WriteString(testca.WriteSelfSigned(t, 0, time.Hour).Listener() + `data_dir = "data"`)
 	noErrors(t, err, p.Process.Signal(syscall.SIGHUP), os.Remove(file), pipe.Close())
 	p.ready()
 	p.awaitAuditRecord("audit/segment")
@@ -118,7 +118,7 @@ func TestSIGHUPDuringShutdown(t *testing.T) {
 
 func TestAStartWithAnExpiredCertificate(t *testing.T) {
 	t.Parallel()
-	pair := certtest.Write(t, -2*time.Hour, -time.Hour)
+	pair := testca.WriteSelfSigned(t, -2*time.Hour, -time.Hour)
 	p := newServerProcess(t, t.TempDir(), "--config", "signet.hcl")
 	noErrors(t, os.WriteFile(filepath.Join(p.Dir, "signet.hcl"), []byte(pair.Listener()+`data_dir = "data"`), 0o600), p.Start())
 	web := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}

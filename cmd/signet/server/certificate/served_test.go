@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 const oneDay = 24 * time.Hour
@@ -34,7 +34,7 @@ func recordingLogger() (hclog.Logger, *strings.Builder) {
 	return hclog.New(&hclog.LoggerOptions{Output: out}), out
 }
 
-func serving(t *testing.T, p *certtest.Pair) *Served {
+func serving(t *testing.T, p *testca.Pair) *Served {
 	t.Helper()
 	s, err := Load(p.CertFile, p.KeyFile)
 	noErrors(t, err)
@@ -43,7 +43,7 @@ func serving(t *testing.T, p *certtest.Pair) *Served {
 
 func TestCertificateWarnings(t *testing.T) {
 	t.Parallel()
-	s := serving(t, certtest.Write(t, 0, 90*oneDay, certtest.Write(t, -oneDay, 900*oneDay)))
+	s := serving(t, testca.WriteSelfSigned(t, 0, 90*oneDay, testca.WriteSelfSigned(t, -oneDay, 900*oneDay)))
 	for _, step := range []struct {
 		ahead time.Duration
 		want  string
@@ -71,8 +71,8 @@ func TestCertificateWarnings(t *testing.T) {
 
 func TestNotYetValidCertificateIsServedOnceValid(t *testing.T) {
 	t.Parallel()
-	s := serving(t, certtest.Write(t, 0, 90*oneDay))
-	early, logger := certtest.Write(t, oneDay, 180*oneDay), hclog.NewNullLogger()
+	s := serving(t, testca.WriteSelfSigned(t, 0, 90*oneDay))
+	early, logger := testca.WriteSelfSigned(t, oneDay, 180*oneDay), hclog.NewNullLogger()
 	err := s.Replace(logger, early.CertFile, early.KeyFile, time.Now())
 	var days atomic.Int32
 	defer s.Watch(logger, func() time.Time { return time.Now().AddDate(0, 0, int(days.Load())) }, time.Millisecond)()
@@ -90,11 +90,11 @@ func TestNotYetValidCertificateIsServedOnceValid(t *testing.T) {
 // The files are links into a directory that is replaced, as in a Secret volume, or are written in place.
 func TestChangedCertificateIsServedOnceWhole(t *testing.T) {
 	t.Parallel()
-	intermediate := certtest.Write(t, -oneDay, 900*oneDay)
-	first, second, third := certtest.Write(t, -oneDay, 90*oneDay), certtest.Write(t, -oneDay, 90*oneDay), certtest.Write(t, -oneDay, 90*oneDay, intermediate)
+	intermediate := testca.WriteSelfSigned(t, -oneDay, 900*oneDay)
+	first, second, third := testca.WriteSelfSigned(t, -oneDay, 90*oneDay), testca.WriteSelfSigned(t, -oneDay, 90*oneDay), testca.WriteSelfSigned(t, -oneDay, 90*oneDay, intermediate)
 	volume := t.TempDir()
 	data, cert, key := filepath.Join(volume, "..data"), filepath.Join(volume, "tls.crt"), filepath.Join(volume, "tls.key")
-	mount := func(p *certtest.Pair) error {
+	mount := func(p *testca.Pair) error {
 		return errors.Join(os.Chmod(p.KeyFile, 0o440), os.Symlink(filepath.Dir(p.CertFile), data+"_tmp"), os.Rename(data+"_tmp", data))
 	}
 	noErrors(t, mount(first), os.Symlink("..data/tls.crt", cert), os.Symlink("..data/tls.key", key))
@@ -105,7 +105,7 @@ func TestChangedCertificateIsServedOnceWhole(t *testing.T) {
 	for i, step := range []struct {
 		change func() error
 		checks int
-		served *certtest.Pair
+		served *testca.Pair
 		logged string
 	}{
 		{func() error { return nil }, 3, first, ""},

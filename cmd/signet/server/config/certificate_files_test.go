@@ -10,13 +10,13 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
 	"github.com/signet-kms/signet/cmd/signet/server/certificate"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestDamagedCertificatesAreReported(t *testing.T) {
 	t.Parallel()
-	pair := certtest.Write(t, -oneDay, oneDay)
+	pair := testca.WriteSelfSigned(t, -oneDay, oneDay)
 	served, err := certificate.Load(pair.CertFile, pair.KeyFile)
 	noErrors(t, err)
 	content, err := os.ReadFile(pair.CertFile)

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestConfigurationErrorsNameTheCause(t *testing.T) {
@@ -108,7 +108,7 @@ func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 // Scripts restart a node only after --check has passed.
 func TestCheckRefusesWhatANodeStartsWithButCannotUse(t *testing.T) {
 	t.Parallel()
-	expired := certtest.Write(t, -2*oneDay, -oneDay)
+	expired := testca.WriteSelfSigned(t, -2*oneDay, -oneDay)
 	const join = `cluster_addr = "https://127.0.0.1:1";raft {;retry_join {;leader_api_addr = "https://127.0.0.1:2";`
 	for text, want := range map[string]string{
 		fmt.Sprintf(`listener "tcp" {;address = "127.0.0.1:0";tls_cert_file = %q;tls_key_file = %q;}`, expired.CertFile, expired.KeyFile): "has expired",

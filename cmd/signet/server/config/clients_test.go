@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // listenerWith returns a listener block with more lines, which are separated by ";".
-func listenerWith(pair *certtest.Pair, lines string) string {
+func listenerWith(pair *testca.Pair, lines string) string {
 	return strings.TrimSuffix(pair.Listener(), "}\n") + strings.ReplaceAll(lines, ";", "\n") + "\n}\n"
 }
 
@@ -24,7 +24,7 @@ func TestSettingsForProxiesAndClientCertificates(t *testing.T) {
 		senders       = `proxy_protocol_authorized_addrs = ["10.0.0.5"];`
 		require       = `tls_require_and_verify_client_cert = true;`
 	)
-	pair := certtest.Write(t, -oneDay, 90*oneDay)
+	pair := testca.WriteSelfSigned(t, -oneDay, 90*oneDay)
 	for _, c := range []struct{ lines, warning, refusal string }{
 		{addrs + `"10.0.0.0/8, ::1";x_forwarded_for_hop_skips = "1";x_forwarded_for_reject_not_present = "true"`, "", ""},
 		{listed + header + `"X-Cert";` + decoders + `"URL,DER"`, "", ""},

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 // readConfig reads a configuration that everybody can read, as a ConfigMap's.
@@ -65,7 +65,7 @@ listener "tcp" { max_connections = "${MAX}" }
 func TestSecretFilesOfAVolume(t *testing.T) {
 	t.Parallel()
 	for mode, refused := range map[os.FileMode]int{0o400: 0, 0o440: 0, 0o660: 0, 0o444: 4} {
-		dir, pair := t.TempDir(), certtest.Write(t, -oneDay, 90*oneDay)
+		dir, pair := t.TempDir(), testca.WriteSelfSigned(t, -oneDay, 90*oneDay)
 		token := filepath.Join(filepath.Dir(pair.KeyFile), "token")
 		noErrors(t, os.WriteFile(token, []byte("sgt.a"), 0o600), os.Chmod(token, mode), os.Chmod(pair.KeyFile, mode), os.Symlink(filepath.Dir(token), filepath.Join(dir, "..data")))
 		for _, name := range []string{"token", "tls.crt", "tls.key"} {

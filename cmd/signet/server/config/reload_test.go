@@ -8,16 +8,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestReloadingTheCertificate(t *testing.T) {
 	t.Parallel()
-	valid := func(others ...*certtest.Pair) *certtest.Pair { return certtest.Write(t, -oneDay, 90*oneDay, others...) }
-	expired, readable := certtest.Write(t, -2*oneDay, -oneDay), valid()
+	valid := func(others ...*testca.Pair) *testca.Pair {
+		return testca.WriteSelfSigned(t, -oneDay, 90*oneDay, others...)
+	}
+	expired, readable := testca.WriteSelfSigned(t, -2*oneDay, -oneDay), valid()
 	noErrors(t, os.Chmod(readable.KeyFile, 0o644))
 	for name, c := range map[string]struct {
-		old, next      *certtest.Pair
+		old, next      *testca.Pair
 		more, logged   string
 		inPlace, taken bool
 	}{
@@ -27,7 +29,7 @@ func TestReloadingTheCertificate(t *testing.T) {
 		"a syntax error":       {old: valid(), next: valid(), more: `{`, inPlace: true, taken: true, logged: "could not reload all"},
 		"a readable key":       {old: valid(), next: readable, logged: "chmod 600"},
 		"expired":              {old: valid(), next: expired, logged: "has expired"},
-		"not valid yet":        {old: valid(), next: certtest.Write(t, oneDay, 2*oneDay), logged: "not valid yet"},
+		"not valid yet":        {old: valid(), next: testca.WriteSelfSigned(t, oneDay, 2*oneDay), logged: "not valid yet"},
 		"expired intermediate": {old: valid(), next: valid(expired), logged: "has expired"},
 		"the same as before":   {old: valid(expired), next: valid(expired), taken: true, logged: "has expired"},
 		"and the leaf too":     {old: valid(expired), next: expired, logged: "has expired"},
@@ -53,7 +55,7 @@ func TestReloadingTheCertificate(t *testing.T) {
 func TestReloadingDoesNotTurnTLSOn(t *testing.T) {
 	t.Parallel()
 	cfg := &Config{file: filepath.Join(t.TempDir(), "signet.hcl")}
-	noErrors(t, os.WriteFile(cfg.file, nil, 0o600), cfg.read(), os.WriteFile(cfg.file, []byte(certtest.Write(t, 0, oneDay).Listener()), 0o600))
+	noErrors(t, os.WriteFile(cfg.file, nil, 0o600), cfg.read(), os.WriteFile(cfg.file, []byte(testca.WriteSelfSigned(t, 0, oneDay).Listener()), 0o600))
 	logger, log := recordingLogger()
 	cfg.Reload(logger)
 	if !strings.Contains(log.String(), "needs a restart") || strings.Contains(log.String(), "reloaded") {

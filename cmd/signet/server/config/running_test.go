@@ -10,14 +10,14 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/cmd/signet/internal/certtest"
+	"github.com/signet-kms/signet/test/harness/testca"
 )
 
 func TestRunningConfigurationIncludesOnlyWhatWasReloaded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "signet.hcl")
-	text := certtest.Write(t, 0, oneDay).Listener() + `data_dir = "` + dir + `"`
+	text := testca.WriteSelfSigned(t, 0, oneDay).Listener() + `data_dir = "` + dir + `"`
 	noErrors(t, os.WriteFile(file, []byte(text), 0o600))
 	c, err := Load(file)
 	noErrors(t, err)
