@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/scripts/support/softhsm"
+	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
 // devices adopts keys from a SoftHSM token. It does nothing if the server's release is below feature level 12.
@@ -37,10 +37,11 @@ func (d *server) attachDevice() error {
 	if err != nil {
 		return fmt.Errorf("put the release's signet-seal-pkcs11 next to its signet: %w", err)
 	}
-	d.device, err = softhsm.Create(filepath.Join(d.dir, "hsm"), program)
+	d.hsm, err = softhsm.Create(filepath.Join(d.dir, "hsm"))
 	if err != nil {
 		return err
 	}
+	d.device = d.hsm.DeviceBlock(program)
 
 	for label, keyType := range map[string]string{
 		"signet-rsa":          "rsa:2048",
@@ -49,7 +50,7 @@ func (d *server) attachDevice() error {
 		"signet-issuer":       "EC:prime256v1",
 		"signet-issuer-moved": "EC:prime256v1",
 	} {
-		if err := softhsm.Generate(label, keyType); err != nil {
+		if err := d.hsm.Generate(label, keyType); err != nil {
 			return err
 		}
 	}
@@ -156,7 +157,7 @@ func (d *server) deviceClaim() error {
 	if err != nil {
 		return err
 	}
-	if err := softhsm.Import(d.dir, "signet-gone", pkcs8); err != nil {
+	if err := d.hsm.Import("signet-gone", pkcs8); err != nil {
 		return err
 	}
 

@@ -11,15 +11,17 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
 // server runs the release's binary on one data directory.
 type server struct {
 	binary, dir string
 	m           *manifest
-	reads       []string // paths to read at the end of the scenario
-	settings    string   // further lines of the configuration
-	device      string   // the configuration's device block, if any
+	reads       []string      // paths to read at the end of the scenario
+	settings    string        // further lines of the configuration
+	hsm         softhsm.Store // the token of the device
+	device      string        // the configuration's device block, if any
 	process     *daemon.Process
 	api         *daemon.Client
 	log         daemon.Log // combined output of every run of the server

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/signet-kms/signet/scripts/support/softhsm"
+	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
 const deviceCallers = 16 // as in direct/direct.c
@@ -30,7 +30,11 @@ func (b *bench) device(ctx context.Context) error {
 		return nil
 	}
 	log.Print("sign with a key in SoftHSM")
-	s, err := b.newDeviceNode(ctx)
+	token, err := softhsm.Create(filepath.Join(b.dir, "softhsm"))
+	if err != nil {
+		return err
+	}
+	s, err := b.newDeviceNode(ctx, token)
 	if err != nil {
 		return err
 	}
@@ -41,7 +45,7 @@ func (b *bench) device(ctx context.Context) error {
 		result  *cost
 		measure func() (float64, error)
 	}{
-		{&row.Direct, func() (float64, error) { return b.directRate(ctx, turn) }},
+		{&row.Direct, func() (float64, error) { return b.directRate(ctx, token, turn) }},
 		{&row.Signet, func() (float64, error) { return s.signingRate(ctx, "in-device", turn) }},
 		{&row.Working, func() (float64, error) { return s.signingRate(ctx, "ecdsa-p256", turn) }},
 		{&row.Hanging, func() (float64, error) { return s.softwareRateDuringHang(ctx, turn) }},
@@ -61,12 +65,8 @@ func (b *bench) device(ctx context.Context) error {
 }
 
 // newDeviceNode starts a node whose key "in-device" is in SoftHSM.
-func (b *bench) newDeviceNode(ctx context.Context) (*server, error) {
-	config, err := softhsm.Create(filepath.Join(b.dir, "softhsm"), b.deviceProgram)
-	if err != nil {
-		return nil, err
-	}
-	if err := softhsm.Generate("signet-rsa", "rsa:3072"); err != nil {
+func (b *bench) newDeviceNode(ctx context.Context, token softhsm.Store) (*server, error) {
+	if err := token.Generate("signet-rsa", "rsa:3072"); err != nil {
 		return nil, err
 	}
 
@@ -75,7 +75,7 @@ func (b *bench) newDeviceNode(ctx context.Context) (*server, error) {
 		return nil, err
 	}
 	s.Kill()
-	s.config.ExtraHCL = config
+	s.config.ExtraHCL = token.DeviceBlock(b.deviceProgram)
 	if err := s.start(ctx); err != nil {
 		return nil, err
 	}
@@ -87,8 +87,9 @@ func (b *bench) newDeviceNode(ctx context.Context) (*server, error) {
 	return s, s.await(ctx, func() error { return s.apply(ctx, adopt) })
 }
 
-func (b *bench) directRate(ctx context.Context, d time.Duration) (float64, error) {
+func (b *bench) directRate(ctx context.Context, token softhsm.Store, d time.Duration) (float64, error) {
 	direct := exec.CommandContext(ctx, b.deviceBaseline, softhsm.Module, softhsm.PIN, fmt.Sprint(d.Milliseconds()))
+	direct.Env = append(os.Environ(), token.Setting())
 	direct.Stderr = os.Stderr
 	out, err := direct.Output()
 	if err != nil {

@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
 // The token and the key are made as in docs/auto-unseal.md. Not parallel: SoftHSM gets its settings
 // from the environment.
 func TestSoftHSM(t *testing.T) {
-	const module, pin = "/usr/lib/softhsm/libsofthsm2.so", "the-pin-of-the-token"
+	const module, pin = softhsm.Module, softhsm.PIN
 	need(t, "softhsm2-util", "pkcs11-tool", "gcc")
 	if _, err := os.Stat(module); err != nil {
 		t.Skipf("%s is not installed", module)
@@ -25,11 +26,11 @@ func TestSoftHSM(t *testing.T) {
 		must(t, os.WriteFile(path, []byte(text+"\n"), 0o440))
 		return path
 	}
-	t.Setenv("SOFTHSM2_CONF", file("softhsm2.conf", "directories.tokendir = "+t.TempDir()))
-	tool := func(args ...string) {
-		run(t, "pkcs11-tool", append([]string{"--module", module, "--token-label", "signet", "--login", "--pin", pin}, args...)...)
-	}
-	run(t, "softhsm2-util", "--init-token", "--free", "--label", "signet", "--pin", pin, "--so-pin", "officer")
+	store, err := softhsm.Create(t.TempDir())
+	must(t, err)
+	variable, settings, _ := strings.Cut(store.Setting(), "=")
+	t.Setenv(variable, settings)
+	tool := func(args ...string) { must(t, store.Tool(args...)) }
 	for _, label := range []string{"unseal", "other", "twice", "twice"} {
 		tool("--keygen", "--key-type", "AES:32", "--label", label, "--sensitive", "--private")
 	}

@@ -1,8 +1,6 @@
 package softhsm
 
 import (
-	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,13 +12,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
-// PIN is the user's PIN of every token.
-const PIN = "the-pin-of-the-token"
-
-const (
-	library = "/usr/lib/softhsm/libsofthsm2.so"
-	headers = "/usr/include/p11-kit-1"
-)
+const headers = "/usr/include/p11-kit-1"
 
 // Programs are the compiled signet-seal-pkcs11 and the module that injects faults. Subtests can share them.
 type Programs struct{ server, module string }
@@ -37,7 +29,7 @@ func Build(t testing.TB) Programs {
 			t.Skipf("%s is not installed", name)
 		}
 	}
-	for _, path := range []string{library, headers} {
+	for _, path := range []string{Module, headers} {
 		if _, err := os.Stat(path); err != nil {
 			t.Skipf("%s is not installed", path)
 		}
@@ -64,47 +56,37 @@ func Build(t testing.TB) Programs {
 type Token struct {
 	programs Programs
 	t        testing.TB
-	dir      string
-	storage  string // SoftHSM's own files
+	store    Store
 }
 
 // NewToken creates a token without keys, and a file with its PIN.
 func (p Programs) NewToken(t testing.TB) *Token {
 	t.Helper()
-	k := &Token{programs: p, t: t, dir: t.TempDir(), storage: t.TempDir()}
-	k.write("softhsm2.conf", "directories.tokendir = "+k.storage)
-	k.SavePIN(PIN)
-	run(t, "env", k.setting(),
-		"softhsm2-util", "--init-token", "--free", "--label", "signet", "--pin", PIN, "--so-pin", "officer")
-	return k
+	store, err := Create(t.TempDir())
+	must(t, err)
+	return &Token{programs: p, t: t, store: store}
 }
 
 // Command returns the command of a device that uses the token.
 func (k *Token) Command() []string {
-	return []string{
-		"/usr/bin/env", k.setting(), "FAULT_DIR=" + k.dir, "REAL_MODULE=" + library,
-		k.programs.server, "serve", "--module", k.programs.module, "--token", "signet", "--pin-file", k.path("pin"),
-	}
+	return k.store.command(k.programs.server, k.programs.module, "FAULT_DIR="+k.store.dir, "REAL_MODULE="+Module)
 }
 
 // Block returns the configuration of the device "hsm", whose key prefix is "signet-".
 func (k *Token) Block() string {
-	command, err := json.Marshal(k.Command())
-	must(k.t, err)
-	return fmt.Sprintf("device \"hsm\" {\n command = %s\n key_prefix = \"signet-\"\n timeout = \"30s\"\n}", command)
+	return deviceBlock(k.Command())
 }
 
 // Tool runs pkcs11-tool as the token's user, without any faults.
 func (k *Token) Tool(args ...string) {
 	k.t.Helper()
-	login := []string{k.setting(), "pkcs11-tool", "--module", library, "--token-label", "signet", "-l", "--pin", PIN}
-	run(k.t, "env", append(login, args...)...)
+	must(k.t, k.store.Tool(args...))
 }
 
 // Generate creates a key pair of a type such as "EC:prime256v1" or "RSA:2048".
 func (k *Token) Generate(label, keyType string, flags ...string) {
 	k.t.Helper()
-	k.Tool(append([]string{"--keypairgen", "--key-type", keyType, "--label", label, "--usage-sign"}, flags...)...)
+	must(k.t, k.store.Generate(label, keyType, flags...))
 }
 
 // Delete removes one object of the class "privkey" or "pubkey".
@@ -115,8 +97,8 @@ func (k *Token) Delete(label, class string) {
 
 // Unmount takes the token's files away until the returned function is called.
 func (k *Token) Unmount() (mount func()) {
-	must(k.t, os.Rename(k.storage, k.path("unmounted")))
-	return func() { must(k.t, os.Rename(k.path("unmounted"), k.storage)) }
+	must(k.t, os.Rename(k.store.path("tokens"), k.store.path("unmounted")))
+	return func() { must(k.t, os.Rename(k.store.path("unmounted"), k.store.path("tokens"))) }
 }
 
 // SavePIN replaces the content of the PIN file.
@@ -126,11 +108,11 @@ func (k *Token) SavePIN(pin string) { k.write("pin", pin) }
 func (k *Token) Inject(fault string) { k.write(fault, "on") }
 
 // Clear turns a fault off, or forgets the occurrences of an event.
-func (k *Token) Clear(name string) { must(k.t, os.Remove(k.path(name))) }
+func (k *Token) Clear(name string) { must(k.t, os.Remove(k.store.path(name))) }
 
 // Events returns the process ID for each occurrence of "starts", "hangs", or "wrong-pins".
 func (k *Token) Events(name string) (pids []int) {
-	text, _ := os.ReadFile(k.path(name)) // there is no file before the first occurrence
+	text, _ := os.ReadFile(k.store.path(name)) // there is no file before the first occurrence
 	for line := range strings.FieldsSeq(string(text)) {
 		pid, err := strconv.Atoi(line)
 		must(k.t, err)
@@ -139,12 +121,8 @@ func (k *Token) Events(name string) (pids []int) {
 	return pids
 }
 
-func (k *Token) setting() string { return "SOFTHSM2_CONF=" + k.path("softhsm2.conf") }
-
-func (k *Token) path(name string) string { return filepath.Join(k.dir, name) }
-
 func (k *Token) write(name, line string) {
-	must(k.t, os.WriteFile(k.path(name), []byte(line+"\n"), 0o600))
+	must(k.t, k.store.write(name, line))
 }
 
 func run(t testing.TB, program string, args ...string) {
