@@ -11,7 +11,6 @@ import (
 	"net/http/httptest"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,8 +23,6 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testca"
 )
-
-const gatewayConfs = "../../../deploy/gateway"
 
 // gatewayFixture is a real gateway in front of an application.
 type gatewayFixture struct {
@@ -77,16 +74,6 @@ func (x *gatewayFixture) adapt(conf string, s gatewaySite) []byte {
 		"127.0.0.1:9000", x.app, "/etc/gateway/signet-ca.pem", s.ca, "/run/haproxy/", "").Replace(conf))
 }
 
-// documentedConf returns the first code block of a section of docs/gateways.md.
-func documentedConf(t *testing.T, section string) string {
-	t.Helper()
-	block := regexp.MustCompile(`(?s)\n## ` + section + "\n.*?\n```\\w+\n(.*?\n)```\n").FindSubmatch(fixture.ReadFile(t, "../../../docs/gateways.md"))
-	if block == nil {
-		t.Fatalf("docs/gateways.md has no configuration for %s", section)
-	}
-	return string(block[1])
-}
-
 // runIn runs a gateway in the site's directory. No proxy or configuration of the user reaches it.
 func (x *gatewayFixture) runIn(s gatewaySite, program string, args ...string) {
 	x.t.Helper()
@@ -97,18 +84,18 @@ func (x *gatewayFixture) runIn(s gatewaySite, program string, args ...string) {
 
 func (x *gatewayFixture) startNginx(s gatewaySite) {
 	fixture.WriteFile(x.t, filepath.Join(s.dir, "signet-token.conf"), fmt.Appendf(nil, "proxy_set_header X-Vault-Token %q;\n", s.token))
-	x.runNginx(s.dir, x.adapt(documentedConf(x.t, "nginx"), s))
+	x.runNginx(s.dir, x.adapt(fixture.DeployFile(x.t, "gateway/nginx.conf"), s))
 }
 
 func (x *gatewayFixture) startHAProxy(s gatewaySite) {
 	for _, name := range []string{"haproxy.cfg", "signet.lua"} {
-		fixture.WriteFile(x.t, filepath.Join(s.dir, name), x.adapt(string(fixture.ReadFile(x.t, filepath.Join(gatewayConfs, name))), s))
+		fixture.WriteFile(x.t, filepath.Join(s.dir, name), x.adapt(fixture.DeployFile(x.t, "gateway/"+name), s))
 	}
 	x.runIn(s, "haproxy", "-db", "-f", "haproxy.cfg")
 }
 
 func (x *gatewayFixture) startTraefik(s gatewaySite) {
-	file := fixture.WriteFile(x.t, filepath.Join(s.dir, "shop.yml"), x.adapt(documentedConf(x.t, "Traefik"), s))
+	file := fixture.WriteFile(x.t, filepath.Join(s.dir, "shop.yml"), x.adapt(fixture.DeployFile(x.t, "gateway/traefik.yml"), s))
 	x.runIn(s, "traefik", "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
 		"--entryPoints.web.address="+x.listen, "--providers.file.filename="+file, "--providers.file.watch=false")
 	poll.Eventually(x.t, "Traefik has its router", func() bool {
@@ -119,7 +106,7 @@ func (x *gatewayFixture) startTraefik(s gatewaySite) {
 
 func (x *gatewayFixture) startCaddy(s gatewaySite) {
 	const global = "{\n\tadmin off\n\tauto_https off\n\tpersist_config off\n}\n\n"
-	fixture.WriteFile(x.t, filepath.Join(s.dir, "Caddyfile"), x.adapt(global+documentedConf(x.t, "Caddy"), s))
+	fixture.WriteFile(x.t, filepath.Join(s.dir, "Caddyfile"), x.adapt(global+fixture.DeployFile(x.t, "gateway/Caddyfile"), s))
 	x.runIn(s, "caddy", "run", "--config", "Caddyfile")
 }
 

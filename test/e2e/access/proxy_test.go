@@ -134,6 +134,7 @@ func (c proxyCaller) wantRecorded(headers ...string) {
 
 func TestDocumentedProxies(t *testing.T) {
 	t.Parallel()
+	setups := map[string]string{"Passing TLS through": "passthrough", "Ending TLS at the proxy": "termination"}
 	for heading, forgedPreamble := range map[string]string{
 		"Passing TLS through":     "PROXY TCP4 " + claimedIP + " 127.0.0.1 5 443\r\n",
 		"Ending TLS at the proxy": "",
@@ -156,7 +157,7 @@ func TestDocumentedProxies(t *testing.T) {
 
 			for _, program := range []string{"nginx", "haproxy"} {
 				t.Run(program, func(t *testing.T) {
-					client := proxyCaller{t: t, n: n, from: clientIP, to: n.start(t, program, proxyRecipe(t, heading, program))}
+					client := proxyCaller{t: t, n: n, from: clientIP, to: n.start(t, program, fixture.ProxyFile(t, program, setups[heading]))}
 					other, local := client, client
 					other.from, local.from = otherClientIP, "127.0.0.1"
 
@@ -201,7 +202,7 @@ func TestCertificateLoginThroughDocumentedProxies(t *testing.T) {
 			n := newProxiedNode(t, proxyRecipe(t, ending, "hcl")+strings.Replace(proxyRecipe(t, inHeader, "hcl"), "URL,DER", p.decoders, 1)+"tls_request_client_cert = true\n")
 			apitest.WantStatus(t, n.Post("sys/auth/cert", n.Root(), object{"type": "cert"}), 204)
 			apitest.WantStatus(t, n.Post("auth/cert/certs/web", n.Root(), object{"certificate": string(fixture.ReadFile(t, certFile))}), 204)
-			recipe := proxyRecipe(t, ending, p.program)
+			recipe := fixture.ProxyFile(t, p.program, "termination")
 			for i, line := range strings.SplitN(proxyRecipe(t, inHeader, p.program), "\n", 2) {
 				recipe = strings.Replace(recipe, p.places[i], p.places[i]+" "+strings.Replace(line, "/etc/proxy/clients-ca.pem", certFile, 1), 1)
 			}

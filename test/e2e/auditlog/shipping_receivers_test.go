@@ -63,16 +63,21 @@ func shippingExamples(t *testing.T, language string) (blocks []string) {
 // examples is shippingExamples with the test's own addresses and paths.
 func (r *rsyslog) examples(language string, replacements ...string) (blocks []string) {
 	for _, block := range shippingExamples(r.t, language) {
-		text := regexp.MustCompile(`"/[^"]+`).ReplaceAllStringFunc(block, func(path string) string {
-			return `"` + cmp.Or(map[string]string{".pem": r.cert, ".key": r.key}[filepath.Ext(path)], filepath.Join(r.dir, filepath.Base(path)))
-		})
-		text = strings.NewReplacer(append(replacements, "logs.example.com:6514", r.tls, "logs.example.com:514", r.tcp)...).Replace(text)
-		if strings.Contains(text, "example.com") {
-			r.t.Fatalf("an address is not the test's own:\n%s", text)
-		}
-		blocks = append(blocks, text)
+		blocks = append(blocks, r.localize(block, replacements...))
 	}
 	return blocks
+}
+
+// localize replaces the addresses and paths of a configuration with the test's own.
+func (r *rsyslog) localize(config string, replacements ...string) string {
+	text := regexp.MustCompile(`"/[^"]+`).ReplaceAllStringFunc(config, func(path string) string {
+		return `"` + cmp.Or(map[string]string{".pem": r.cert, ".key": r.key}[filepath.Ext(path)], filepath.Join(r.dir, filepath.Base(path)))
+	})
+	text = strings.NewReplacer(append(replacements, "logs.example.com:6514", r.tls, "logs.example.com:514", r.tcp)...).Replace(text)
+	if strings.Contains(text, "example.com") {
+		r.t.Fatalf("an address is not the test's own:\n%s", text)
+	}
+	return text
 }
 
 func (r *rsyslog) start() {

@@ -215,7 +215,7 @@ func TestSyslogThroughAProxy(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r, tcp, tls := startRsyslog(t), daemon.AddressForTest(t), daemon.AddressForTest(t)
-			config := r.examples(c.program, "proxy.example.com:6514", tls, "proxy.example.com:514", tcp)[0]
+			config := r.localize(fixture.ProxyFile(t, c.program, "syslog"), "proxy.example.com:6514", tls, "proxy.example.com:514", tcp)
 			startSyslogProxy(t, c.program, strings.Replace(config, c.without, "", 1), tcp)
 			const sink = "sink \"syslog\" {\nname = %q\naddress = %q\nconfirm_after = \"1s\"\ntimeout = \"3s\"\n%s\n}"
 			n := fixture.NodeWithKeys(t, apitest.AuditBlock(
