@@ -9,9 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/c2sp/wycheproof"
-
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/test/harness/wycheproof"
 )
 
 // stricter lists, by file and tcId, the cases that Wycheproof considers valid but we reject.
@@ -62,7 +61,7 @@ func (v *vectorToken) UnmarshalJSON(raw []byte) error {
 
 func readVectors(t testing.TB, name string) *vectorFile {
 	t.Helper()
-	raw, err := fs.ReadFile(wycheproof.TestVectors, name)
+	raw, err := fs.ReadFile(wycheproof.Vectors(t), name)
 	if err != nil {
 		t.Fatal(err)
 	}

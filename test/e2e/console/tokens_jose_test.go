@@ -9,11 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/c2sp/wycheproof"
-
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/browser"
+	"github.com/signet-kms/signet/test/harness/wycheproof"
 )
 
 // evalModules runs the body of an async function and decodes its result. The body has `input`, and
@@ -83,7 +82,7 @@ func compareWycheproofJWS(t *testing.T, p *page) {
 				}
 			}
 		}
-		raw, err := fs.ReadFile(wycheproof.TestVectors, "json_web_"+name+"_test.json")
+		raw, err := fs.ReadFile(wycheproof.Vectors(t), "json_web_"+name+"_test.json")
 		must(t, err, json.Unmarshal(raw, &file))
 		for _, group := range file.TestGroups {
 			key := group.Public

@@ -7,10 +7,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/client/verify"
+	"github.com/signet-kms/signet/test/harness/wycheproof"
 )
 
 // No vector has the claims of a token. One whose signature passes is therefore malformed, and one whose signature
@@ -85,10 +86,8 @@ func signaturePasses(t *testing.T, jwks []byte) func(token string) bool {
 	}
 }
 
-// wycheproof runs the JOSE files of Project Wycheproof. It reads them from the module, whose package would add
-// 100 MB to the binary.
-func wycheproof(t *testing.T, n node) {
-	dir := strings.TrimSpace(string(must(exec.Command("go", "list", "-f", "{{.Dir}}", "github.com/c2sp/wycheproof").Output())))
+// wycheproofVectors runs the JOSE files of Project Wycheproof.
+func wycheproofVectors(t *testing.T, n node) {
 	v, cases, passed := n.newVectorIssuers(t, "wycheproof"), 0, 0
 	for _, name := range []string{"signature", "key", "crypto", "encryption"} {
 		var file struct {
@@ -101,7 +100,10 @@ func wycheproof(t *testing.T, n node) {
 				}
 			}
 		}
-		readJSON(t, filepath.Join(dir, "testvectors_v1", "json_web_"+name+"_test.json"), &file)
+		raw := must(fs.ReadFile(wycheproof.Vectors(t), "json_web_"+name+"_test.json"))
+		if err := json.Unmarshal(raw, &file); err != nil {
+			t.Fatal(err)
+		}
 		for _, g := range file.TestGroups {
 			// The Verifier also meets each key directly, since the node would not publish a bad one.
 			jwks := g.Public

@@ -42,7 +42,7 @@ func TestSameVerdicts(t *testing.T) {
 	n := start(t)
 	for name, test := range map[string]func(*testing.T, node){
 		"every algorithm": everyAlgorithm, "forgeries": forgeries, "the cases of jose": casesOfJOSE, "kinds of token": kindsOfToken,
-		"changes of keys": changesOfKeys, "revocation": revocation, "Wycheproof": wycheproof, "examples of RFCs": examplesOfRFCs,
+		"changes of keys": changesOfKeys, "revocation": revocation, "Wycheproof": wycheproofVectors, "examples of RFCs": examplesOfRFCs,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

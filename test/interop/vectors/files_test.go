@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/c2sp/wycheproof"
+	"github.com/signet-kms/signet/test/harness/wycheproof"
 )
 
 // group holds the fields of a test group, for all the schemas that are used here.
@@ -91,7 +91,7 @@ func readVectors(t *testing.T, sample bool) []*vector {
 func fileNames(t *testing.T, patterns string) (names []string) {
 	t.Helper()
 	for pattern := range strings.FieldsSeq(patterns) {
-		found, err := fs.Glob(wycheproof.TestVectors, pattern+"_test.json")
+		found, err := fs.Glob(wycheproof.Vectors(t), pattern+"_test.json")
 		if err != nil || len(found) == 0 {
 			t.Fatalf("no file matches %s: %v", pattern, err)
 		}
@@ -102,7 +102,7 @@ func fileNames(t *testing.T, patterns string) (names []string) {
 
 func readGroups(t *testing.T, name string) []group {
 	t.Helper()
-	raw, err := fs.ReadFile(wycheproof.TestVectors, name)
+	raw, err := fs.ReadFile(wycheproof.Vectors(t), name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,9 +18,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/c2sp/wycheproof"
-
 	"github.com/signet-kms/signet/client/redact"
+	"github.com/signet-kms/signet/test/harness/wycheproof"
 )
 
 func opened(t testing.TB, std *rsa.PrivateKey) *key {
@@ -192,9 +191,9 @@ func (h *hexBytes) UnmarshalText(text []byte) (err error) {
 // eachVectorGroup calls f with the groups in the matching files that have the keyring's sizes and
 // hashes.
 func eachVectorGroup(t *testing.T, pattern string, name func(crypto.Hash) string, f func(string, *vectorGroup, crypto.Hash, *rsa.PrivateKey)) {
-	files, _ := fs.Glob(wycheproof.TestVectors, pattern)
+	files, _ := fs.Glob(wycheproof.Vectors(t), pattern)
 	for _, file := range files {
-		raw, err := fs.ReadFile(wycheproof.TestVectors, file)
+		raw, err := fs.ReadFile(wycheproof.Vectors(t), file)
 		var vectors struct{ TestGroups []vectorGroup }
 		if err := errors.Join(err, json.Unmarshal(raw, &vectors)); err != nil {
 			t.Fatal(err)
