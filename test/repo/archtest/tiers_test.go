@@ -8,19 +8,23 @@ import (
 	"testing"
 )
 
-// quickSubjects lists the packages in test/harness/apitest that may have quick tests.
-var quickSubjects = []string{"daemon", "link", "smoke", "upgrade"}
+// quickSubjects lists the packages in test/e2e and test/interop that may have quick tests.
+var quickSubjects = []string{"keyset", "smoke", "upgrade"}
 
 // One test file without the constraint makes the quick tier compile and link its whole package.
 func TestSlowPackagesHaveNoQuickTests(t *testing.T) {
 	t.Parallel()
 
-	files, err := filepath.Glob("../../harness/apitest/*/*_test.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(files) == 0 {
-		t.Fatal("test/harness/apitest has no tests")
+	var files []string
+	for _, pattern := range []string{"../../e2e/*/*_test.go", "../../interop/*/*_test.go"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(found) == 0 {
+			t.Fatalf("nothing matches %s", pattern)
+		}
+		files = append(files, found...)
 	}
 
 	for _, file := range files {
