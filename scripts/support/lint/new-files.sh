@@ -10,11 +10,20 @@ need_history() {
 			'use a full clone, or run: git fetch --unshallow'
 }
 
+# find_moved_files lists the baseline's files that have been moved, under their present names. It follows each commit's
+# renames, because a comparison with the baseline alone misses a file that has also changed a lot since.
+find_moved_files() {
+	git -c core.quotePath=false log --reverse --topo-order --format= --name-status --find-renames -l0 --diff-filter=R "$baseline.." |
+		awk -F '\t' 'NR == FNR { old[$0] = 1; next } $2 in old { old[$3] = 1; print $3 }' \
+			<(git -c core.quotePath=false ls-tree -r --name-only "$baseline") - >"$dir/moved"
+}
+
 # new_files PATHSPEC... lists the new files below the working directory, including those that aren't committed yet.
 new_files() {
 	# The diff covers the whole repository, because a file may have been moved here from another directory.
 	# Without -l0, git stops looking for renames when there are many.
 	git -c core.quotePath=false diff --name-only --find-renames -l0 --diff-filter=A "$baseline" -- |
+		grep -vxFf "$dir/moved" |
 		sed -n "s|^$(git rev-parse --show-prefix)||p" |
 		{ grep -xFf <(git -c core.quotePath=false ls-files -- "$@") || true; }
 	git -c core.quotePath=false ls-files --others --exclude-standard -- "$@"
