@@ -41,7 +41,9 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	network.stall()
 	wantErr(t, ask(time.Second), ErrNoAnswer)
 	network.resume()
-	poll.Eventually(t, "the connection has ended", func() bool { return network.ended.Load() > 0 })
+	if !poll.Within(testTimeout, func() bool { return network.ended.Load() > 0 }) { // less than the idle timeout
+		t.Fatal("the connection is still open")
+	}
 	time.Sleep(100 * time.Millisecond)
 	if n := received.Load(); n != 1 {
 		t.Errorf("the request that timed out was delivered all the same: the handler had %d requests", n)

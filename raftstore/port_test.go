@@ -200,7 +200,7 @@ func TestRemovedNodeIsDisconnected(t *testing.T) {
 	c.memberList = c.memberList.With(gone)
 	must(t, c.stores[0].SetMemberList(c.memberList))
 	must(t, c.stores[1].SetMemberList(c.memberList))
-	poll.Eventually(t, "its connections are closed", func() bool {
+	closed := poll.Within(testTimeout, func() bool { // less than the idle timeout
 		for _, s := range c.stores[:2] {
 			s.port.mu.Lock()
 			open := len(slices.Collect(func(yield func(int) bool) {
@@ -217,6 +217,9 @@ func TestRemovedNodeIsDisconnected(t *testing.T) {
 		}
 		return true
 	})
+	if !closed {
+		t.Fatal("its connections are still open")
+	}
 	if _, err := c.stores[2].CallPeer(testContext(t), "node0", "x", nil); err == nil {
 		t.Error("a removed node is answered")
 	}

@@ -31,9 +31,9 @@ var (
 	ownSource = regexp.MustCompile(`^(?:cmd/signet|api/internal|audit|client|kms|raftstore|seal)/.*\.go$`)
 	// shipped matches the other files that users read.
 	shipped = regexp.MustCompile(`^api/console/static/.*\.(?:js|html)$|^kms/settings/descriptions|` +
-		`^(?:scripts/(?:release\.d|chart)|docs/(?:monitoring|examples)|cmd/signet-pkcs11)/`)
+		`^(?:deploy|docs/(?:monitoring|examples)|cmd/signet-pkcs11)/`)
 	// unread matches tests, and files that aren't ours.
-	unread = regexp.MustCompile(`(?:^|/)(?:\.\w+|dist|node_modules|vendor|testdata|apitest|try[\w-]*)$|_test\.go$`)
+	unread = regexp.MustCompile(`(?:^|/)(?:\.\w+|dist|node_modules|vendor|testdata|resttest)$|^test$|_test\.go$`)
 	// otherProgram matches a text whose flags may be those of another program.
 	otherProgram = regexp.MustCompile(`\b(?:gpg|curl|kubectl|setpriv|signet-seal-\w+|signet-kube|kube-apiserver|setcap|systemctl)\b`)
 )

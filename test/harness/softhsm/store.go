@@ -41,7 +41,7 @@ func (s Store) Setting() string { return "SOFTHSM2_CONF=" + s.path("softhsm2.con
 
 // DeviceBlock returns a node's configuration for the token as the device "hsm", whose key prefix is "signet-".
 // program is the path of signet-seal-pkcs11.
-func (s Store) DeviceBlock(program string) string { return deviceBlock(s.command(program, Module)) }
+func (s Store) DeviceBlock(program string) string { return deviceBlock(s.command(program, Module), "") }
 
 // command returns the command line of a device. env has further environment variables.
 func (s Store) command(program, module string, env ...string) []string {
@@ -49,9 +49,9 @@ func (s Store) command(program, module string, env ...string) []string {
 	return append(command, program, "serve", "--module", module, "--token", "signet", "--pin-file", s.path("pin"))
 }
 
-func deviceBlock(command []string) string {
+func deviceBlock(command []string, settings string) string {
 	list, _ := json.Marshal(command) // strings always have an encoding
-	return fmt.Sprintf("\ndevice \"hsm\" {\n command = %s\n key_prefix = \"signet-\"\n timeout = \"30s\"\n}\n", list)
+	return fmt.Sprintf("\ndevice \"hsm\" {\n command = %s\n key_prefix = \"signet-\"\n %s\n}\n", list, settings)
 }
 
 // Tool runs pkcs11-tool as the token's user.

@@ -74,7 +74,7 @@ func (k *Token) Command() []string {
 
 // Block returns the configuration of the device "hsm", whose key prefix is "signet-".
 func (k *Token) Block() string {
-	return deviceBlock(k.Command())
+	return deviceBlock(k.Command(), `timeout = "30s"`)
 }
 
 // Tool runs pkcs11-tool as the token's user, without any faults.

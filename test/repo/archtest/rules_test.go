@@ -102,7 +102,7 @@ var restricted = []struct {
 	{
 		"in the SDK, only an adapter imports its JWT library",
 		`^github.com/(golang-jwt|go-jose|lestrrat-go)/`,
-		[]string{"client/golangjwt/", "client/gojose/", "kms/", "cmd/", "api/", "scripts/", "docs/examples/"},
+		[]string{"client/golangjwt/", "client/gojose/", "kms/", "cmd/", "test/", "scripts/", "docs/examples/"},
 	},
 	{"only the gate checks policy first", `^kms/internal/pass\.Mint$`, []string{"kms/internal/gate/"}},
 	{
