@@ -59,7 +59,9 @@ func TestStalledLeaderGivesWay(t *testing.T) {
 	thaw()
 	_, err := stuck.Wait(testContext(t))
 	wantErr(t, err, ErrUnknownOutcome)
-	poll.Eventually(t, "the old leader catches up", func() bool { return old.Indexes().Applied == c.stores[1].LastIndex() })
+	poll.Eventually(t, "the old leader catches up", func() bool {
+		return old.Indexes().Applied == c.stores[1].LastIndex()
+	})
 	c.waitApplied("before")
 }
 
@@ -78,7 +80,9 @@ func TestStalledLeaderGivesWayAfterAFailedElection(t *testing.T) {
 	skipToStall(t, old)
 	old.leader.deposed.Store(old.Term())
 
-	poll.Eventually(t, "another voter leads", func() bool { return slices.ContainsFunc(c.stores[1:], (*Store).Leading) })
+	poll.Eventually(t, "another voter leads", func() bool {
+		return slices.ContainsFunc(c.stores[1:], (*Store).Leading)
+	})
 }
 
 func TestStalledLogRejectsWorkUntilTheDiskResponds(t *testing.T) {

@@ -99,7 +99,9 @@ func TestWrongPINDoesNotLockTheToken(t *testing.T) {
 
 	token.SavePIN(softhsm.PIN)
 	starts := len(token.Events("starts"))
-	poll.Eventually(t, "no running program has read the wrong PIN", func() bool { return len(token.Events("starts")) > starts+1 })
+	poll.Eventually(t, "no running program has read the wrong PIN", func() bool {
+		return len(token.Events("starts")) > starts+1
+	})
 	token.Clear("wrong-pins") // as a login with the vendor's tool would
 	awaitLogLines(t, third, "device ready", 1)
 	for _, n := range []*apitest.Node{first, second} {

@@ -62,7 +62,8 @@ func (s Store) Tool(args ...string) error {
 
 // Generate creates a key pair of a type such as "EC:prime256v1" or "RSA:2048". flags are for pkcs11-tool.
 func (s Store) Generate(label, keyType string, flags ...string) error {
-	return s.Tool(append([]string{"--keypairgen", "--key-type", keyType, "--label", label, "--usage-sign"}, flags...)...)
+	args := []string{"--keypairgen", "--key-type", keyType, "--label", label, "--usage-sign"}
+	return s.Tool(append(args, flags...)...)
 }
 
 // Import copies a private key and its public key into the token. It leaves a PEM file of the key in the directory.
