@@ -32,13 +32,6 @@ func need(t *testing.T, programs ...string) {
 	}
 }
 
-func run(t *testing.T, program string, args ...string) {
-	t.Helper()
-	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", program, err, out)
-	}
-}
-
 // build compiles a nested module in cmd. Its flags are those of scripts/release, so that both share
 // the compiled SDKs.
 func build(t *testing.T, name, cgo string) string {
