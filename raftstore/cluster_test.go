@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -23,7 +24,15 @@ func newMemCluster(t *testing.T) *memCluster {
 	c := &memCluster{}
 	for i := range 3 {
 		b := newRecorder()
-		s, err := Open(Options{Dir: t.TempDir(), NodeID: fmt.Sprint("node", i), SnapshotThreshold: 1 << 20, TrailingLogs: 1}, b)
+		s, err := Open(Options{
+			Dir:               t.TempDir(),
+			NodeID:            fmt.Sprint("node", i),
+			SnapshotThreshold: 1 << 20,
+			TrailingLogs:      1,
+
+			// An in-memory transport queues heartbeats behind appends, so a leader must outlast a slow disk sync.
+			electionTimeout: 3 * time.Second,
+		}, b)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +61,6 @@ func newMemCluster(t *testing.T) *memCluster {
 func startFollower(s *Store) error {
 	notify := make(chan bool)
 	conf := s.opts.raftConfig(s.identity.NodeID, notify, s.log)
-	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 200e6, 200e6, 100e6
 	r, err := raft.NewRaft(conf, s.fsm, s.logStore, s.logStore, s.snapshots, s.transport)
 	if err != nil {
 		return err

@@ -81,6 +81,9 @@ type Options struct {
 	// raft's 50 ms. Followers normally learn the index sooner, from commitNotifier.
 	commitTimeout time.Duration
 
+	// electionTimeout replaces the heartbeat, election, and leader lease timeouts in tests.
+	electionTimeout time.Duration
+
 	// Now returns the wall clock time. Members compare their times to detect a wrong clock. The
 	// default is time.Now.
 	Now func() time.Time
@@ -157,11 +160,17 @@ func (o Options) raftConfig(nodeID string, notify chan<- bool, logger hclog.Logg
 	if o.Dev {
 		c.LeaderLeaseTimeout = 25 * time.Millisecond
 	}
+	if o.electionTimeout != 0 {
+		c.LeaderLeaseTimeout = o.electionTimeout
+	}
 	return c
 }
 
 // heartbeat returns how long a follower waits for the leader before it starts an election.
 func (o Options) heartbeat() time.Duration {
+	if o.electionTimeout != 0 {
+		return o.electionTimeout
+	}
 	if o.Dev {
 		return 50 * time.Millisecond
 	}
