@@ -2,7 +2,7 @@ package client
 
 import "github.com/signet-kms/signet/client/savedtext"
 
-// warnOfCertificates reports damaged certificates in the TLS settings. They aren't errors, because a service
+// warnOfCertificates reports damaged or repaired certificates in the TLS settings. They aren't errors, because a service
 // may be working with the other certificates of its bundle.
 func warnOfCertificates(cfg Config) {
 	if cfg.Warn == nil {
@@ -14,7 +14,7 @@ func warnOfCertificates(cfg Config) {
 			cfg.Warn(warning)
 		}
 	}
-	if err := savedtext.CheckCertificates(cfg.CACertPEM); err != nil {
-		cfg.Warn("part of the CA bundle can't be used: " + err.Error())
+	if warning := savedtext.CertificateWarning("the CA bundle", cfg.CACertPEM); warning != "" {
+		cfg.Warn(warning)
 	}
 }

@@ -15,9 +15,13 @@ const dashes = `(?:-----|[‐‑−]{5}|-{0,3}[–—]{1,2}-{0,3})`
 // PEM repairs PEM text so that it has the line format of RFC 7468. It undoes a byte order mark,
 // UTF-16, indentation (from YAML), escapes (from JSON or an environment variable), the loss of line
 // breaks, enclosing quotes, what [Pasted] removes, typographic dashes and invisible characters. A
-// label in front of a block gets a line of its own. Text that is not PEM is returned unchanged. No
-// intermediate copies are left in memory, because the text may be a private key.
-func PEM(text []byte) []byte {
+// label in front of a block gets a line of its own, and a block that is commented out is removed.
+// Text that is not PEM is returned unchanged. No intermediate copies are left in memory, because
+// the text may be a private key.
+func PEM(text []byte) []byte { return repairPEM(text, WithoutCommentedBlocks) }
+
+// repairPEM is like [PEM], but leaves the removal of blocks to filter, which must return a copy.
+func repairPEM(text []byte, filter func([]byte) []byte) []byte {
 	from := text
 	if order, rest := utf16Order(text); order != nil {
 		from, _ = decode16(rest, order)
@@ -29,15 +33,17 @@ func PEM(text []byte) []byte {
 	if n := len(from); n > 1 && from[0] == from[n-1] && (from[0] == '"' || from[0] == '\'') {
 		from = from[1 : n-1]
 	}
-	boundaries := boundary.FindAllSubmatchIndex(from, -1)
-	if boundaries == nil {
+	if !boundary.Match(from) {
 		return text
 	}
+	from = filter(from)
+	defer clear(from)
+	boundaries := boundary.FindAllSubmatchIndex(from, -1)
 	out := make([]byte, 0, len(from)+12*len(boundaries)+1) // never grows, so that no copy is left behind
 	done := 0
 	for _, at := range boundaries {
-		if bytes.HasSuffix(bytes.TrimRight(from[done:at[0]], " \t"), []byte("#")) {
-			continue // commented out, perhaps to withdraw trust in a CA
+		if endsWithHash(from[done:at[0]]) {
+			continue // a line of its own would take it out of its comment
 		}
 		out = append(appendLines(out, from[done:at[0]]), "-----"...)
 		out = append(out, bytes.Join(bytes.Fields(from[at[2]:at[5]]), []byte(" "))...)

@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"os"
 	"regexp"
 )
 
@@ -39,7 +38,7 @@ func PEMBlocks(text []byte) ([]*pem.Block, error) {
 // scanBlocks returns the blocks of repaired text, up to the first damaged one.
 func scanBlocks(text []byte) (blocks []*pem.Block, intact bool) {
 	var start, end int // offsets of the open block, and of the end of the current line
-	var open, commentedOut bool
+	var open bool
 
 	for whole := range bytes.Lines(text) {
 		end += len(whole)
@@ -52,7 +51,6 @@ func scanBlocks(text []byte) (blocks []*pem.Block, intact bool) {
 			}
 			start = end - len(whole)
 			open = true
-			commentedOut = false
 
 		case open && bytes.HasPrefix(line, []byte("-----END ")):
 			block, _ := pem.Decode(text[start:end])
@@ -64,9 +62,7 @@ func scanBlocks(text []byte) (blocks []*pem.Block, intact bool) {
 
 		case open: // pem.Decode checks the content
 
-		case commentedOut || bytes.HasPrefix(line, []byte("#")): // a "#" before BEGIN disables the whole block
-			begun := commentedOut || bytes.Contains(line, []byte("-----BEGIN "))
-			commentedOut = begun && !bytes.Contains(line, []byte("-----END "))
+		case bytes.HasPrefix(line, []byte("#")):
 
 		case brokenBoundary.Match(line), base64Line.Match(line) && !noteLine.Match(line):
 			return blocks, false
@@ -108,23 +104,4 @@ func CheckCertificates(text []byte) error {
 		}
 	}
 	return nil
-}
-
-// CertificateFileWarning returns a warning if a file fails [CheckCertificates], and otherwise "". It leaves an
-// unreadable file for its loader to report, and doesn't open a pipe, which can be read only once.
-func CertificateFileWarning(path string) string {
-	if info, err := os.Stat(ExpandHome(path)); err != nil || !info.Mode().IsRegular() {
-		return ""
-	}
-
-	text, err := os.ReadFile(ExpandHome(path))
-	if err != nil {
-		return ""
-	}
-	defer clear(text)
-
-	if err := CheckCertificates(text); err != nil {
-		return fmt.Sprintf("part of %s can't be used: %v", path, err)
-	}
-	return ""
 }

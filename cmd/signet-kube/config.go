@@ -39,6 +39,7 @@ type config struct {
 	listen                    string
 	maxLifetime               time.Duration
 	publicKeys                []publicKey // from --public-key-file
+	warnings                  []string    // about those files
 	refresh, grace            time.Duration
 	check                     bool
 }
@@ -104,6 +105,9 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 		}
 		if err != nil {
 			return nil, fmt.Errorf("--public-key-file: %w", err)
+		}
+		if warning := savedtext.RepairFileWarning(path); warning != "" {
+			c.warnings = append(c.warnings, warning)
 		}
 		c.publicKeys = append(c.publicKeys, keys...)
 	}

@@ -42,6 +42,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "signet-kube: %v\nsee: signet-kube --help\n", err)
 		return 2
 	}
+	for _, warning := range c.warnings {
+		log.Warn("a public key file needs attention", "warning", warning)
+	}
 	signet, err := connect(c, log)
 	if err == nil {
 		defer signet.Close()

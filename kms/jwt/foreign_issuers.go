@@ -73,7 +73,7 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 		case old != nil:
 			c.Overwrites(s.describeForeign(old))
 		}
-		rules, err := foreignRules(&req)
+		rules, err := foreignRules(c, &req)
 		if err != nil {
 			return nil, err
 		}

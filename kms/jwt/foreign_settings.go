@@ -11,7 +11,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/claimvalue"
@@ -33,7 +32,7 @@ const (
 )
 
 // foreignRules checks the settings of a foreign issuer, except for what keysource knows of jwks_url and its CA.
-func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
+func foreignRules(c *node.Call, req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	r := &issuerstate.ForeignRules{
 		URLs: req.Issuer, JWKSURL: strings.TrimSpace(req.JWKSURL.Value), JWKSCA: req.JWKSCAPEM.Value, Algs: req.Algs, Audiences: req.Audience,
 		MaxTTL: int64(req.MaxTTL.Value / time.Second), AudienceClaim: req.AudienceClaim.Value,
@@ -62,8 +61,8 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	case len(req.Claims) > maxForeignValues:
 		return nil, errs.Invalid("claims", "is limited to %d rules", maxForeignValues)
 	}
-	if err := savedtext.CheckPEM([]byte(r.JWKSCA)); err != nil {
-		return nil, errs.Invalid("jwks_ca_pem", "can't be read: %v", err)
+	if err := keysource.CheckPEM(c, "jwks_ca_pem", r.JWKSCA); err != nil {
+		return nil, err
 	}
 	var err error
 	r.Prefix, err = subjectPrefix(req.Subject.Value)

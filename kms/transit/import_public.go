@@ -26,6 +26,9 @@ func importMaterial(ctx context.Context, s *Service, c *node.Call, a *gate.Admis
 	if err != nil {
 		return nil, 0, err
 	}
+	if warning, _ := savedtext.RepairWarning([]byte(publicPEM)); warning != "" {
+		c.Warn("public_key: " + warning)
+	}
 	g, err := keyring.ImportPublic(k.Type, blocks[0])
 	switch {
 	case err != nil:

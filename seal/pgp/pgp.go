@@ -110,12 +110,14 @@ func decode(data []byte, allowPrivate bool) ([]byte, error) {
 		return data, nil // binary
 	}
 	text := strings.Trim(strings.TrimSpace(savedtext.Plain(string(savedtext.Pasted(decoded)))), `"'`)
+	hasPrivateKey := strings.Contains(text, "PRIVATE KEY")
+	text = string(savedtext.WithoutCommentedBlocks([]byte(text)))
 	switch blocks := strings.Count(text, armorStart); {
 	case text == "":
 		return nil, errors.New("it is empty: 'gpg --export NAME' writes nothing if it finds no such key")
 	case strings.HasPrefix(text, "keybase:"):
 		return nil, errors.New("provide the public key itself, because Keybase names aren't supported")
-	case strings.Contains(text, "PRIVATE KEY") && !allowPrivate:
+	case hasPrivateKey && !allowPrivate:
 		return nil, errPrivate
 	case strings.Contains(text, "-----BEGIN PGP MESSAGE") && blocks == 1, IsMessage(text):
 		return nil, errors.New("it is an encrypted message, not an OpenPGP public key: export one with 'gpg --export NAME'")

@@ -59,6 +59,7 @@ func forms(binary []byte, armored string) map[string]string {
 		"zero-width":      strings.ReplaceAll(armored, "\n", "\u200b\n"),
 		"quoted":          "> " + strings.ReplaceAll(armored, "\n", "\n> "),
 		"within a mail":   "Here is my key:\n\n" + armored + "\nRegards\n",
+		"after a comment": "# " + armored + "\n" + armored,
 		"at the limit":    armored + strings.Repeat(" ", MaxKey-len(armored)),
 	}
 }
@@ -96,6 +97,7 @@ func TestBadInput(t *testing.T) {
 		{"token", "sgt.hunter2", "not an OpenPGP public key"},
 		{"keybase", "keybase:hunter2", "Keybase"},
 		{"two blocks", armored + armored, "several keys"},
+		{"commented out", "# old: " + armored, "not an OpenPGP public key"},
 		{"first line only", armored[:37], "not an OpenPGP public key"},
 		{"half of the armor", armored[:len(armored)/2], "export"},
 		{"one line", strings.ReplaceAll(armored, "\n", " "), "lost its line breaks"},

@@ -81,6 +81,9 @@ func joinCluster(rq *rest.Request, in *wire.JoinRequest) (rest.Bare[*wire.JoinRe
 	if err != nil {
 		return none, err
 	}
+	if warning := savedtext.CertificateWarning("leader_ca_cert", []byte(in.LeaderCACert)); warning != "" {
+		rq.Warnings().Warn(warning)
+	}
 	ctx := rq.Context()
 	err = rq.Server.KMS.Members.Join(ctx, rq.Origin, in.JoinToken.Reveal(), func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		return rq.Server.Config.Admit(ctx, in.LeaderAPIAddr, string(savedtext.PEM([]byte(in.LeaderCACert))), req)

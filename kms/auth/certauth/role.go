@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -66,7 +67,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		if err != nil {
 			return field.Errorf("certificate", "failed to parse certificate: %v", err)
 		}
-		if err := field.CheckPEM("certificate", req.Certificate.Value); err != nil {
+		if err := keysource.CheckPEM(c, "certificate", req.Certificate.Value); err != nil {
 			return err
 		}
 		if trusted.pinned != nil && !forClients(trusted.pinned) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/rsa"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
@@ -24,20 +23,20 @@ const (
 // readCertificates reads one or more certificates in PEM. An error quotes nothing of text, which may
 // hold a private key.
 //
-// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
+// It also reads stored values, so it must not become stricter. A write calls keysource.CheckPEM as well.
 func readCertificates(text string) (certs []*x509.Certificate, _ error) {
 	if len(text) > maxBundle {
 		return nil, fmt.Errorf("it has more than %d KiB", maxBundle>>10)
 	}
-	repaired := savedtext.PEM([]byte(text))
-	for block, rest := pem.Decode(repaired); block != nil; block, rest = pem.Decode(rest) {
+	blocks, complete := savedtext.StoredBlocks([]byte(text))
+	for _, block := range blocks {
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("PEM block %d is not a valid certificate; leave out private keys and CRLs", len(certs)+1)
 		}
 		certs = append(certs, cert)
 	}
-	if len(certs) == 0 || len(certs) != bytes.Count(repaired, []byte("-----BEGIN")) {
+	if !complete {
 		return nil, errors.New("expected the text of complete certificates in PEM, not the name of a file")
 	}
 	return certs, nil

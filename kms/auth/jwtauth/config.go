@@ -76,7 +76,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 		if i.Err != nil {
 			return field.Errorf(source, "%s: %v", source, i.Err)
 		}
-		if err := checkPEM(&req); err != nil {
+		if err := checkPEM(c, &req); err != nil {
 			return err
 		}
 		if config.DiscoveryURL != "" {
@@ -216,17 +216,17 @@ func checkConfig(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) er
 	return nil
 }
 
-// checkPEM rejects damaged blocks in the request's keys and CA certificates.
-func checkPEM(req *wire.JWTAuthConfigRequest) error {
+// checkPEM checks the request's keys and CA certificates.
+func checkPEM(c *node.Call, req *wire.JWTAuthConfigRequest) error {
 	var pairCAs []string
 	for _, pair := range req.JWKSPairs {
 		pairCAs = append(pairCAs, pair.JWKSCAPEM)
 	}
 
 	return cmp.Or(
-		field.CheckPEM("jwt_validation_pubkeys", req.JWTValidationPubkeys...),
-		field.CheckPEM("oidc_discovery_ca_pem", req.OIDCDiscoveryCAPEM.Value),
-		field.CheckPEM("jwks_ca_pem", req.JWKSCAPEM.Value),
-		field.CheckPEM("jwks_pairs", pairCAs...),
+		keysource.CheckPEM(c, "jwt_validation_pubkeys", req.JWTValidationPubkeys...),
+		keysource.CheckPEM(c, "oidc_discovery_ca_pem", req.OIDCDiscoveryCAPEM.Value),
+		keysource.CheckPEM(c, "jwks_ca_pem", req.JWKSCAPEM.Value),
+		keysource.CheckPEM(c, "jwks_pairs", pairCAs...),
 	)
 }

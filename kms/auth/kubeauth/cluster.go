@@ -11,7 +11,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/outbound"
@@ -46,7 +45,7 @@ func (cl *cluster) client(ca string) (*outbound.Client, error) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	if cl.http == nil || cl.ca != ca {
-		client, err := outbound.New(cl.policy, string(savedtext.PEM([]byte(ca))))
+		client, err := outbound.New(cl.policy, ca)
 		if err != nil {
 			return nil, err
 		}

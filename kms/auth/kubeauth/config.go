@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -52,7 +53,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 		if reviewer := savedtext.JWT(req.TokenReviewerJWT.Reveal()); reviewer != "" {
 			k.Reviewer = stored.Secret(reviewer)
 		}
-		if err := cmp.Or(s.checkConfig(k), checkReviewer(c, string(k.Reviewer))); err != nil {
+		if err := cmp.Or(s.checkConfig(c, k), checkReviewer(c, string(k.Reviewer))); err != nil {
 			return err
 		}
 		a.Note("host", k.Host)
@@ -62,7 +63,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 	})
 }
 
-func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
+func (s *Service) checkConfig(c *node.Call, k *authstate.KubernetesConfig) error {
 	if k.Host == "" {
 		return field.Errorf("kubernetes_host", "no host provided: set kubernetes_host to the URL of the API server, "+
 			"such as https://kubernetes.default.svc from inside the cluster")
@@ -83,7 +84,10 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if _, err := cl.client(k.CA); err != nil {
 		return field.Errorf("kubernetes_ca_cert", "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
 	}
-	return cmp.Or(field.CheckPEM("pem_keys", k.Keys...), field.CheckPEM("kubernetes_ca_cert", k.CA))
+	return cmp.Or(
+		keysource.CheckPEM(c, "pem_keys", k.Keys...),
+		keysource.CheckPEM(c, "kubernetes_ca_cert", k.CA),
+	)
 }
 
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.

@@ -2,7 +2,6 @@ package changes
 
 import (
 	"crypto/sha256"
-	"encoding/pem"
 	"fmt"
 	"regexp"
 	"strings"
@@ -88,7 +87,8 @@ func (f *flattened) hashMatches(name, text string, pattern *regexp.Regexp) strin
 // fingerprints returns the fingerprint of each PEM block, or of the whole text if it has no valid block.
 func fingerprints(text string) string {
 	var all []string
-	for block, rest := pem.Decode(savedtext.PEM([]byte(text))); block != nil; block, rest = pem.Decode(rest) {
+	blocks, _ := savedtext.StoredBlocks([]byte(text))
+	for _, block := range blocks {
 		all = append(all, Fingerprint(block.Bytes))
 	}
 	if all == nil {

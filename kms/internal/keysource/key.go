@@ -118,7 +118,7 @@ func parseBlock(block *pem.Block) key {
 // parsePasted reads PEM blocks, a JWK or a JWK Set. The text is stored and shown, so anything private in
 // it is an error. Errors do not quote it.
 //
-// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
+// It also reads stored values, so it must not become stricter. A write calls CheckPEM as well.
 func parsePasted(text string) (keys []key, err error) {
 	raw := bytes.TrimSpace(bytes.TrimPrefix([]byte(text), []byte("\ufeff")))
 	if bytes.HasPrefix(raw, []byte("{")) {
@@ -136,15 +136,15 @@ func parsePasted(text string) (keys []key, err error) {
 		}
 		return keys, checkUsable(keys)
 	}
-	raw = savedtext.PEM(raw)
-	for block, rest := pem.Decode(raw); block != nil; block, rest = pem.Decode(rest) {
+	blocks, complete := savedtext.StoredBlocks(raw)
+	for _, block := range blocks {
 		k := parseBlock(block)
 		if k.unusable != nil {
 			return nil, k.unusable
 		}
 		keys = append(keys, k)
 	}
-	if len(keys) == 0 || len(keys) != bytes.Count(raw, []byte("-----BEGIN")) {
+	if !complete {
 		return nil, errors.New("expected a complete public key or certificate in PEM, a JWK, or a JWK Set")
 	}
 	return keys, nil

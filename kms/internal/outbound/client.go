@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -79,22 +78,21 @@ func New(p Policy, caPEM string) (*Client, error) {
 
 // parseRoots returns nil for an empty text.
 //
-// It also reads stored values, so it must not become stricter. A write calls savedtext.CheckPEM as well.
+// It also reads stored values, so it must not become stricter. A write calls keysource.CheckPEM as well.
 func parseRoots(text string) (*x509.CertPool, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, nil
 	}
-	text = string(savedtext.PEM([]byte(text)))
-	roots, n := x509.NewCertPool(), 0
-	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
-		n++
+	roots := x509.NewCertPool()
+	blocks, complete := savedtext.StoredBlocks([]byte(text))
+	for i, block := range blocks {
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("PEM block %d is not a certificate", n)
+			return nil, fmt.Errorf("PEM block %d is not a certificate", i+1)
 		}
 		roots.AddCert(cert)
 	}
-	if n == 0 || n != strings.Count(text, "-----BEGIN") {
+	if !complete {
 		return nil, errors.New("expected the text of complete CA certificates in PEM")
 	}
 	return roots, nil

@@ -89,8 +89,34 @@ async function readDER(bytes) {
   refuse("This is not a complete PEM key, certificate, JWK, or JWKS.");
 }
 
+/**
+ * Removes the blocks whose BEGIN is commented out with "#", by the same rules as the server.
+ * @param {string} text
+ * @returns {string}
+ */
+function withoutCommentedBlocks(text) {
+  const lines = text.split(/[\r\n]/);
+  let skipping = false;
+
+  const keep = (/** @type {string} */ line) => {
+    const isComment = lines.length > 1 && /^[\s>"']*#/.test(line);
+    // The odd parts are boundaries.
+    const parts = line.split(/(-{0,5}(?:BEGIN|END) [A-Z\d ]{1,40}-{1,5})/);
+    return parts.filter((part, i) => {
+      const boundary = i % 2 === 1 ? part : "";
+      if (boundary.includes("BEGIN ")) skipping = isComment || parts[i - 1].trimEnd().endsWith("#");
+      const skipped = skipping;
+      if (boundary.includes("END ")) skipping = false;
+      return !skipped;
+    }).join("");
+  };
+  return lines.map(keep).join("\n");
+}
+
 function readPEM(pasted) {
-  const text = pasted.replace(/(?<!\\)\\+[rn]/g, "\n");
+  const unescaped = pasted.replace(/(?<!\\)\\+[rn]/g, "\n");
+  const text = withoutCommentedBlocks(unescaped);
+  if (unescaped.includes("BEGIN ") && !text.includes("BEGIN ")) refuse("Every PEM block is commented out.");
   if (/ENCRYPTED( PRIVATE KEY|\s+DEK-Info)/.test(text)) refuse("This private key is encrypted. Decrypt it with: openssl pkey -in FILE");
   if (/BEGIN OPENSSH|^\s*(ssh|ecdsa)-/.test(text)) refuse("This is an SSH key. Convert it to PEM first.");
   const blocks = [...text.matchAll(/BEGIN ([A-Z\d ]{1,40})-+([^-]*)/g)].filter(([, label]) => label !== "EC PARAMETERS").map((block) => block[2]);

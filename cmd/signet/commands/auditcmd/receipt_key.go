@@ -54,6 +54,10 @@ func readKeySet(c *cli.Env, value string) (keySet, error) {
 	if err != nil {
 		return nil, cli.UsageError(fmt.Sprintf("can't use %s as a key: %v", cli.InputName(value), err), keyAdvice)
 	}
+
+	if warning, _ := savedtext.RepairWarning(content); warning != "" && !armoredPGPKey.Match(content) {
+		c.Note("warning: " + cli.InputName(value) + ": " + warning)
+	}
 	return keys, nil
 }
 
@@ -61,7 +65,7 @@ func (s keySet) addFile(content []byte) error {
 	const asn1Sequence = 0x30
 
 	text, err := savedtext.Decode(content)
-	text = bytes.TrimSpace(savedtext.Pasted(text))
+	text = bytes.TrimSpace(savedtext.WithoutCommentedBlocks(savedtext.Pasted(text)))
 	switch {
 	case err != nil && content[0] == asn1Sequence:
 		return s.addDER(content)

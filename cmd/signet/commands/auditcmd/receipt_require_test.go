@@ -105,6 +105,7 @@ func TestRequiredKeyInEachPublishedForm(t *testing.T) {
 		"JWKS":    string(jose.AppendJWKS(nil, jwk)),
 		"chain":   certify(public) + certify(caPublic),
 		"armored": pgp.Armor(openpgp.PublicKeyType, valid.Bytes()),
+		"comment": "# " + pgp.Armor(openpgp.PublicKeyType, revoked.Bytes()) + "\n" + encode("PUBLIC KEY", spki),
 		"revoked": revoked.String() + valid.String(),
 	} {
 		got := keySet{}

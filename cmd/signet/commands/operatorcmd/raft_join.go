@@ -136,6 +136,9 @@ other token.`,
 			if err != nil {
 				return cli.UsageError(err.Error(), "--leader-ca must be a PEM file that contains the CA's certificate")
 			}
+			if warning := savedtext.CertificateFileWarning(*ca); warning != "" {
+				c.Note("warning: " + warning)
+			}
 			req.LeaderCACert = string(pem)
 		}
 		cl, err := c.Connect()
