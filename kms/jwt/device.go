@@ -124,6 +124,15 @@ func (i *IssuerView) repeatsAdoption(from *wire.IssuerImport) bool {
 	return sameKey && sameKID && sameTTL && !asksForMore
 }
 
+// DeviceOf returns the device that a read of the issuer would name, or "".
+func DeviceOf(c *node.Call, name string) string {
+	issuer, err := findAnyIssuer(c.View, name)
+	if err != nil {
+		return ""
+	}
+	return describeIssuer(issuer).Device
+}
+
 func isDryRun(from *wire.IssuerImport) bool { return from != nil && from.DryRun.Value }
 
 // previewIssuer is the dry run of creating an issuer with a device key. It does everything but the commit.

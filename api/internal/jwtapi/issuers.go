@@ -29,7 +29,7 @@ func IssuerRoutes(k *kms.Service) []*rest.Route {
 			ResetValues: map[string]any{"lead_time": wire.DurationOf(jwt.DefaultLead)},
 			Summary:     "Create an issuer and its key, or change its settings.",
 			Handler:     rest.WriteBack[wire.IssuerData](writeIssuer)},
-		{Methods: "DELETE", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/delete", Body: rest.ControlBody,
+		{Methods: "DELETE", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/delete",
 			Summary: "Delete an issuer, if its settings allow it. The issuer and its key are destroyed after the grace period.",
 			Handler: rest.HandleQuery(deleteIssuer)},
 		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}/undelete", Operation: "jwt/issuers/undelete",
@@ -93,7 +93,13 @@ func listIssuers(rq *rest.Request, q *rest.DeletedQuery, _ *rest.Nothing) (any, 
 }
 
 func writeIssuer(rq *rest.Request, in *wire.IssuerRequest) (wire.IssuerData, error) {
-	return rq.Server.KMS.JWT.WriteIssuer(rq.Context(), rq.Call, rq.Vars["issuer"], *in)
+	name := rq.Vars["issuer"]
+	currentDevice := func() string { return jwt.DeviceOf(rq.Call, name) }
+	if err := rq.CheckReadOnlyDevice(rq.ReadOnly, currentDevice); err != nil {
+		return wire.IssuerData{}, err
+	}
+
+	return rq.Server.KMS.JWT.WriteIssuer(rq.Context(), rq.Call, name, *in)
 }
 
 func deleteIssuer(rq *rest.Request, q *rest.GraceQuery, _ *rest.Nothing) (rest.Nothing, error) {

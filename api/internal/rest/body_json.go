@@ -35,7 +35,6 @@ const ByteOrderMark = "\ufeff"
 // case-sensitive.
 var (
 	LenientJSON = json.JoinOptions(jsontext.AllowDuplicateNames(true))
-	knownJSON   = json.JoinOptions(LenientJSON, json.RejectUnknownMembers(true))
 	strictJSON  = json.JoinOptions(json.RejectUnknownMembers(true))
 )
 
@@ -43,38 +42,38 @@ var (
 // on Signet's own paths, which makes an unknown field an error. On Vault-compatible paths, unknown
 // fields are listed in the returned warning. Errors and warnings name fields, but never quote a value.
 func DecodeJSON(body []byte, into any, own bool) (warning string, err error) {
-	return decodeJSON(body, into, own, nil)
+	ignored, err := decodeJSON(body, into, own, nil)
+	return ignored.Warning(), err
 }
 
-// decodeJSON is DecodeJSON with a route's ResetValues.
-func decodeJSON(body []byte, into any, own bool, resetValues map[string]any) (warning string, err error) {
+// decodeJSON is DecodeJSON with a route's ResetValues. It also returns the safeguards that had no effect.
+func decodeJSON(body []byte, into any, own bool, resetValues map[string]any) (ignored IgnoredFields, err error) {
 	body = TrimJSON(body)
 	if len(body) == 0 || string(body) == "null" {
-		return "", nil
+		return ignored, nil
 	}
 	if body[0] != '{' {
-		return "", notObject(body)
+		return ignored, notObject(body)
 	}
 	if TooDeep(body) {
-		return "", errTooDeep
+		return ignored, errTooDeep
 	}
-	if own {
-		err = unmarshal(body, into, strictJSON, own)
-	} else if err = unmarshal(body, into, knownJSON, own); errors.Is(err, json.ErrUnknownName) {
-		// The body has unknown fields. Decode it again, ignoring them, and list them in a warning.
+	err = unmarshal(body, into, strictJSON, own)
+	if !own && (errors.Is(err, json.ErrUnknownName) || errors.Is(err, jsontext.ErrDuplicateName)) {
+		// The body has unknown or repeated fields. Decode it again, and collect what that ignores.
 		// Such requests are rare, so the extra work is acceptable.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
 		if err = unmarshal(body, into, LenientJSON, own); err == nil {
-			warning = unknownFields(body, in.Type()).Warning()
+			ignored = *unknownFields(body, in.Type())
 		}
 	}
 	if err != nil {
-		return "", inField(badBody(err, body), err, reflect.TypeOf(into))
+		return ignored, inField(badBody(err, body), err, reflect.TypeOf(into))
 	}
 	resetEmptySettings(body, into, resetValues)
 	cleanCredentials(into)
-	return warning, nil
+	return ignored, nil
 }
 
 // unmarshal is like json.Unmarshal, but also accepts the forms of [weakJSON]. Few bodies need them, so they are read in

@@ -241,7 +241,7 @@ func (r *Route) tooLarge() error {
 	return fmt.Errorf("%w; %s", bodyTooLarge(r.Body), r.TooLargeAdvice)
 }
 
-// ReadBody passes the body of an authenticated request to parse, for a [Direct] handler. parse must not keep the slice.
+// ReadBody passes the form of an authenticated request to parse, for a [Direct] handler. parse must not keep the slice.
 func (rq *Request) ReadBody(parse func(body []byte) error) error {
 	b, err := rq.body(rq.Server.bodies)
 	if err != nil {
@@ -252,7 +252,7 @@ func (rq *Request) ReadBody(parse func(body []byte) error) error {
 	if err := rq.idempotent(b.buf); err != nil {
 		return err
 	}
-	return parse(b.buf)
+	return rq.parseForm(b, parse)
 }
 
 // ReadPublicBody is like ReadBody, for a body that may contain the caller's credentials. It uses the memory for
@@ -264,6 +264,14 @@ func (rq *Request) ReadPublicBody(parse func(body []byte) error) error {
 	}
 	defer rq.releaseBody(b)
 
+	return rq.parseForm(b, parse)
+}
+
+// parseForm checks the safeguards first, because parse may keep its result even if the request is rejected.
+func (rq *Request) parseForm(b *body, parse func(body []byte) error) error {
+	if err := rq.rejectIgnored(safeguardsInPairs(string(b.buf), nil)...); err != nil {
+		return err
+	}
 	return parse(b.buf)
 }
 

@@ -22,6 +22,9 @@ var errBodyIsForm = errs.New(http.StatusBadRequest, wire.InvalidJSON,
 func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	_, takesNothing := in.(*Nothing)
 	if takesNothing || !rq.hasBody() {
+		if err := rq.checkUnusedBody(); err != nil {
+			return err
+		}
 		rq.warnOfBody()
 		return rq.idempotent(nil)
 	}
@@ -66,17 +69,24 @@ func (rq *Request) asJSON(body []byte) ([]byte, error) {
 	case !rq.Route.Vault:
 		return nil, errBodyIsForm
 	}
+
+	if err := rq.checkDryRunHasValue(body); err != nil {
+		return nil, err
+	}
 	return formToJSON(body)
 }
 
 // decodeFields decodes JSON into the given value, and warns of fields that have no effect.
 func (rq *Request) decodeFields(text []byte, in any) error {
-	warning, err := decodeJSON(text, in, !rq.Route.Vault, rq.Route.ResetValues)
+	ignored, err := decodeJSON(text, in, !rq.Route.Vault, rq.Route.ResetValues)
 	if err != nil {
 		return listKnownFields(err, text, in)
 	}
+	if err := rq.rejectIgnored(ignored.safeguards...); err != nil {
+		return err
+	}
 
-	if warning != "" {
+	if warning := ignored.Warning(); warning != "" {
 		rq.Warnings().Warn(warning)
 	}
 	rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)

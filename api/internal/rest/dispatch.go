@@ -147,6 +147,9 @@ func (s *Server) attempt(rq *Request) error {
 	if err := rq.checkMaySendBody(); err != nil {
 		return wrapping.ExplainDenial(rq.Call, err) // the policy check has recorded it
 	}
+	if err := rq.checkQuerySafeguards(); err != nil {
+		return rq.recordFailure(err, previous)
+	}
 	if !rq.hasBody() && rq.Route.HandledAsWrite() {
 		rq.ClearReadDeadline() // with a body, the deadline stays until that has been read
 	}

@@ -165,6 +165,7 @@ func WriteBack[Data, Req, Resp any](do func(rq *Request, in *Req) (Resp, error))
 		return body, readOnly, nil
 	}
 	return HandlePrepared(split, func(rq *Request, in *Req, readOnly readback.ReadOnly) (Resp, error) {
+		rq.ReadOnly = readOnly
 		out, err := do(rq, in)
 		if warning := readOnly.Warning(rq.Call.Overwritten); warning != "" {
 			rq.Warnings().Warn(warning)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"sync/atomic"
 
+	"github.com/signet-kms/signet/client/readback"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
@@ -35,12 +36,14 @@ type Request struct {
 	recorded    atomic.Bool // see kms.Origin.Recorded
 
 	// The query and the body.
-	parameters    query // nil until Request.query is called
-	keptBody      *body // the body, if it is kept for a retry
-	queryReported bool  // the client has been told of parameters without effect, or needn't be
-	extended      bool  // extendDeadlines was called
-	bodyRead      bool  // the body was read to the end
-	needsDrain    bool  // discard the rest of the body after responding
+	ReadOnly      readback.ReadOnly // the fields that [WriteBack] took out of the body
+	parameters    query             // nil until Request.query is called
+	keptBody      *body             // the body, if it is kept for a retry
+	unusedBody    []byte            // see readUnusedBody
+	queryReported bool              // the client has been told of parameters without effect, or needn't be
+	extended      bool              // extendDeadlines was called
+	bodyRead      bool              // the body was read to the end
+	needsDrain    bool              // discard the rest of the body after responding
 
 	// The response.
 	Status        int           // HTTP status on success; 0 means 200

@@ -22,7 +22,7 @@ import (
 
 const (
 	maxIgnoredNames  = 10   // maximum number of field names listed in one warning
-	maxUnknownFields = 1000 // unknownFields stops scanning the body after finding this many
+	maxUnknownFields = 1000 // unknownFields stops collecting names after finding this many
 )
 
 // IgnoredFields collects the unknown fields of a request.
@@ -32,6 +32,8 @@ type IgnoredFields struct {
 	more   bool     // there were more than maxIgnoredNames names
 	seen   int
 
+	safeguards []safeguard // those that the body asks for without effect
+
 	fields map[reflect.Type]map[string]reflect.Type // struct type → JSON name → field type
 }
 
@@ -39,53 +41,99 @@ type IgnoredFields struct {
 // batch items.
 func unknownFields(body []byte, t reflect.Type) *IgnoredFields {
 	found := &IgnoredFields{fields: map[reflect.Type]map[string]reflect.Type{}}
-	// The body is known to be valid JSON, so an error only means that the search ended early.
+	// The body is known to be valid JSON, so the search can't fail.
 	_ = found.search(jsontext.NewDecoder(bytes.NewBuffer(body), jsontext.AllowDuplicateNames(true)), t)
 	slices.Sort(found.names)
 	return found
 }
 
-// search consumes one JSON value and records the names that t does not define.
+// search consumes one JSON value, and records the names that t does not define. t is nil inside an unknown field, where
+// only safeguards matter. The search skips maps and raw JSON, whose names are the user's own data.
 func (g *IgnoredFields) search(dec *jsontext.Decoder, t reflect.Type) error {
-	for t.Kind() == reflect.Pointer {
+	for t != nil && t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	object := dec.PeekKind() == '{' && t.Kind() == reflect.Struct
-	if !object && (dec.PeekKind() != '[' || t.Kind() != reflect.Slice) {
-		return dec.SkipValue()
+
+	switch kind := dec.PeekKind(); {
+	case kind == '{' && (t == nil || t.Kind() == reflect.Struct):
+		return g.searchObject(dec, t)
+	case kind == '[' && (t == nil || t.Kind() == reflect.Struct):
+		return g.searchList(dec, nil)
+	case kind == '[' && t.Kind() == reflect.Slice:
+		return g.searchList(dec, t.Elem())
 	}
+	return dec.SkipValue()
+}
+
+func (g *IgnoredFields) searchList(dec *jsontext.Decoder, item reflect.Type) error {
 	if _, err := dec.ReadToken(); err != nil {
 		return err
 	}
-	if object && g.fields[t] == nil {
-		g.fields[t] = readback.Fields(t)
-	}
-	for kind := dec.PeekKind(); kind != '}' && kind != ']'; kind = dec.PeekKind() {
-		if !object {
-			if err := g.search(dec, t.Elem()); err != nil {
-				return err
-			}
-			continue
-		}
-		token, err := dec.ReadToken()
-		if err != nil {
-			return err
-		}
-		name := token.String()
-		if field := g.fields[t][name]; field != nil {
-			err = g.search(dec, field)
-		} else if err = dec.SkipValue(); !duplicatesPath(name) && !g.Add(name) {
-			return errSearchLimit
-		}
-		if err != nil {
+
+	for dec.PeekKind() != ']' {
+		if err := g.search(dec, item); err != nil {
 			return err
 		}
 	}
+
 	_, err := dec.ReadToken()
 	return err
 }
 
-var errSearchLimit = errors.New("too many unknown fields")
+func (g *IgnoredFields) searchObject(dec *jsontext.Decoder, t reflect.Type) error {
+	if _, err := dec.ReadToken(); err != nil {
+		return err
+	}
+	if g.fields[t] == nil {
+		g.fields[t] = fieldsOf(t)
+	}
+
+	requested := map[string]bool{} // the known safeguard fields that ask for something so far
+	for dec.PeekKind() != '}' {
+		token, err := dec.ReadToken()
+		if err != nil {
+			return err
+		}
+
+		name := token.String()
+		field := g.fields[t][name]
+		if field == nil && t != nil && !duplicatesPath(name) {
+			g.Add(name)
+		}
+
+		switch s := safeguardNamed(name); {
+		case s != "":
+			var value jsontext.Value
+			value, err = dec.ReadValue()
+			asks := s.requestedByJSON(value)
+
+			ignored := asks && field == nil
+			overridden := !asks && requested[name] // the last of two equal names wins
+			if (ignored || overridden) && !slices.Contains(g.safeguards, s) {
+				g.safeguards = append(g.safeguards, s)
+			}
+			if field != nil {
+				requested[name] = asks
+			}
+		case field == nil && namesUserData(name):
+			err = dec.SkipValue()
+		default:
+			err = g.search(dec, field)
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	_, err := dec.ReadToken()
+	return err
+}
+
+// namesUserData reports whether name is a usual name for a map of the user's own data. Clients also send such maps to
+// routes that don't have them.
+func namesUserData(name string) bool {
+	return slices.Contains([]string{"claims", "meta", "metadata", "custom_metadata", "tags", "labels"}, name)
+}
 
 // duplicatesPath reports whether name is a path variable that many Vault clients also send in the
 // body.
@@ -93,10 +141,11 @@ func duplicatesPath(name string) bool {
 	return name == "name" || name == "role_name" || name == "path" || name == "prefix"
 }
 
-// Add records an unknown field and reports whether the search should continue.
-func (g *IgnoredFields) Add(name string) bool {
+// Add records an unknown field.
+func (g *IgnoredFields) Add(name string) {
 	g.seen++
 	switch {
+	case g.seen > maxUnknownFields:
 	case !SafeToEcho(name):
 		g.hidden++
 	case slices.Contains(g.names, name):
@@ -105,7 +154,6 @@ func (g *IgnoredFields) Add(name string) bool {
 	default:
 		g.names = append(g.names, name)
 	}
-	return g.seen < maxUnknownFields
 }
 
 // fieldName matches plausible field names. A client may send a token, unseal share or password as a
@@ -208,19 +256,15 @@ func (rq *Request) warnOfUnreadParameters() {
 // of the query. It is for requests that cannot be undone, where a warning would come too late.
 // Anything else in the body is ignored, because some clients send a body with every request.
 func (rq *Request) rejectInBody(names ...string) error {
-	if !rq.hasBody() {
-		return nil
-	}
-	b, err := rq.body(rq.Server.bodies)
+	body, err := rq.readUnusedBody()
 	if err != nil {
 		return err
 	}
-	defer rq.releaseBody(b)
 	var fields map[string]jsontext.Value
 	// True for a form, or for JSON whose quotes a shell removed.
-	notJSON := json.Unmarshal(b.buf, &fields, LenientJSON) != nil
+	notJSON := json.Unmarshal(body, &fields, LenientJSON) != nil
 	for _, name := range names {
-		inText := notJSON && bytes.Contains(b.buf, []byte(name))
+		inText := notJSON && bytes.Contains(body, []byte(name))
 		inBody := fields[name] != nil || inText
 		if inBody && !(Param{rq, name}).Given() {
 			return errs.New(http.StatusBadRequest, wire.BadRequest,

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The search for unknown fields must stop early if a body is full of them.
+// The search for unknown fields must stop collecting names if a body is full of them.
 func TestUnknownFieldSearchIsBounded(t *testing.T) {
 	t.Parallel()
 	body := "{" + strings.Repeat(`"a":1,"b":2,`, 50_000) + `"c":3}`

@@ -45,7 +45,7 @@ func AuditRoutes(k *kms.Service) []*rest.Route {
 				"their configuration adds sinks.",
 			Handler: updateOnMount(k.Mounts.Enable)},
 		{Methods: "DELETE", Path: "sys/audit/{name}", Operation: "sys/mounts/delete",
-			Vault: true, Body: rest.ControlBody,
+			Vault:   true,
 			Summary: "Stop a development node's audit device. The audit log itself cannot be disabled.",
 			Handler: rest.HandleQuery(disableMount)},
 	}

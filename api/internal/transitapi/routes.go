@@ -73,7 +73,7 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Vault: true, Timeout: rest.LongTimeout,
 			Summary: "Create a key.", Handler: keyData(writeOnKey(k.Transit.CreateKey))},
 		{Methods: "DELETE", Path: "{mount}/keys/{name}", Operation: "transit/keys/delete",
-			Vault: true, Body: rest.ControlBody,
+			Vault:   true,
 			Summary: "Delete a key, if its settings allow it. The key is destroyed after the grace period.",
 			Handler: rest.HandleQuery(deleteKey)},
 		{Methods: "POST PUT", Path: "{mount}/keys/{name}/config", Operation: "transit/keys/config", Vault: true,
