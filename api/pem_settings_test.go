@@ -40,7 +40,7 @@ func TestCommentsInStoredPEM(t *testing.T) {
 		write := func(text string) *resttest.Response { return root.Post(c.path, c.others.With(fields{c.field: text})) }
 
 		write(commentOut(old) + current).WantOK().WantBodyOmits("OpenSSL")
-		root.Get(c.path).WantBodyContains("# -----BEGIN")
+		root.Get(c.path).WantOK().WantBodyOmits("# -----BEGIN")
 		write("; " + old + current).WantOK().WantWarning("OpenSSL may skip it")
 
 		write(commentOut(old)).WantError(http.StatusBadRequest, wire.BadRequest, c.field)

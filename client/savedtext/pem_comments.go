@@ -25,6 +25,7 @@ func WithoutCommentedBlocks(text []byte) []byte {
 		// Without an END, the comment may only mention a boundary, so what follows must stay.
 		if next := i + 1; next < len(boundaries) && !isBegin(next) {
 			done = boundaries[next][1]
+			out = append(out, '\n') // or the "#" would apply to a block that follows on the same line
 		}
 	}
 	return append(out, text[done:]...)

@@ -166,3 +166,35 @@ func TestCommentedOutBundleIsNotEmpty(t *testing.T) {
 		t.Errorf("got %q, want only the comment", got)
 	}
 }
+
+func TestStorableRemovesOnlyCommentedOutBlocks(t *testing.T) {
+	t.Parallel()
+	old := testca.Root(t, "old").PEM()
+	current := testca.Root(t, "new").PEM()
+
+	if got, want := savedtext.Storable("#"+old+current), "#\n"+current; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	for _, text := range []string{"", "#" + old, "# A note\r\n " + current, "# old: " + old + current, `{"kty":"EC"}`} {
+		if got := savedtext.Storable(text); got != text {
+			t.Errorf("got %q, want the unchanged text %q", got, text)
+		}
+	}
+}
+
+func TestCommentOnOneLineEndsWithItsBlock(t *testing.T) {
+	t.Parallel()
+	bundle := "# " + testca.Root(t, "old").PEM() + testca.Root(t, "new").PEM()
+
+	blocks, err := savedtext.PEMBlocks([]byte(strings.ReplaceAll(bundle, "\n", " ")))
+	if err != nil {
+		t.Fatalf("read the blocks: %v", err)
+	}
+	if len(blocks) != 1 {
+		t.Errorf("got %d blocks, want 1", len(blocks))
+	}
+	if hasOldCA(t, blocks) {
+		t.Error("the old CA is in use")
+	}
+}

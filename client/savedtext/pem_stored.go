@@ -27,11 +27,18 @@ func StoredBlocks(text []byte) (blocks []*pem.Block, complete bool) {
 	return decodeAll(PEM(text))
 }
 
-// NeedsComments reports whether [StoredBlocks] can read text only by ignoring comments, unlike releases up to 0.7.0.
-func NeedsComments(text []byte) bool {
-	_, completeBefore := decodeAll(repairPEM(text, bytes.Clone))
-	_, complete := StoredBlocks(text)
-	return complete && !completeBefore
+// Storable returns the text to store for a setting. It removes the commented-out blocks, which would make a node of
+// release 0.7.0 reject the other blocks too. Text that such a node can read is returned unchanged.
+func Storable(text string) string {
+	if _, complete := decodeAll(repairPEM([]byte(text), bytes.Clone)); complete {
+		return text
+	}
+
+	withoutComments := PEM([]byte(text))
+	if _, complete := decodeAll(withoutComments); complete {
+		return string(withoutComments)
+	}
+	return text
 }
 
 // decodeAll counts the BEGIN lines, because pem.Decode skips a damaged block.

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/claimvalue"
@@ -64,6 +65,7 @@ func foreignRules(c *node.Call, req *wire.ForeignIssuer) (*issuerstate.ForeignRu
 	if err := keysource.CheckPEM(c, "jwks_ca_pem", r.JWKSCA); err != nil {
 		return nil, err
 	}
+	r.JWKSCA = savedtext.Storable(r.JWKSCA)
 	var err error
 	r.Prefix, err = subjectPrefix(req.Subject.Value)
 	err = cmp.Or(err, checkValues("issuer", "", r.URLs, issuerstate.MaxForeignURLs), checkValues("jwks_url", "", []string{r.JWKSURL}, 1),

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/auth/internal/field"
@@ -98,7 +99,7 @@ func bindings(role *authstate.ExternalRole) []external.Binding {
 
 func changeRule(r *authstate.CertRule, req wire.CertRoleRequest) error {
 	if req.Certificate.Set {
-		r.Certificate = req.Certificate.Value
+		r.Certificate = savedtext.Storable(req.Certificate.Value)
 	}
 	if req.DisplayName.Set {
 		r.DisplayName = strings.TrimSpace(req.DisplayName.Value)

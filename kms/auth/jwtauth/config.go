@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
@@ -148,8 +149,9 @@ func (s *Service) tryDiscovery(ctx context.Context, c *node.Call, i *issuer, old
 
 func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {
 	config := &authstate.JWTConfig{
-		Issuer: strings.TrimSpace(req.BoundIssuer.Value), DiscoveryURL: strings.TrimSpace(req.OIDCDiscoveryURL.Value), DiscoveryCA: req.OIDCDiscoveryCAPEM.Value,
-		Pairs: len(req.JWKSPairs) != 0, Keys: req.JWTValidationPubkeys, Algs: req.JWTSupportedAlgs, DefaultRole: strings.TrimSpace(req.DefaultRole.Value),
+		Issuer: strings.TrimSpace(req.BoundIssuer.Value), DiscoveryURL: strings.TrimSpace(req.OIDCDiscoveryURL.Value),
+		DiscoveryCA: savedtext.Storable(req.OIDCDiscoveryCAPEM.Value), Keys: keysource.StorableKeys(req.JWTValidationPubkeys),
+		Pairs: len(req.JWKSPairs) != 0, Algs: req.JWTSupportedAlgs, DefaultRole: strings.TrimSpace(req.DefaultRole.Value),
 		ClientID: strings.TrimSpace(req.OIDCClientID.Value), ClientSecret: stored.Secret(strings.TrimSpace(strings.TrimPrefix(req.OIDCClientSecret.Reveal(), "\ufeff"))),
 		NoNamespaceInState: req.NamespaceInState.Set && !req.NamespaceInState.Value, ResponseMode: req.OIDCResponseMode.Value, ResponseTypes: req.OIDCResponseTypes,
 	}
@@ -160,7 +162,7 @@ func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {
 	for _, pair := range pairs {
 		config.JWKS = append(config.JWKS, authstate.JWKSSource{
 			URL:       strings.TrimSpace(pair.JWKSURL),
-			CA:        pair.JWKSCAPEM,
+			CA:        savedtext.Storable(pair.JWKSCAPEM),
 			CAOmitted: pair.OmitEmptyCA,
 			Issuer:    strings.TrimSpace(pair.BoundIssuer),
 		})

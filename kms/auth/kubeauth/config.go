@@ -56,6 +56,8 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 		if err := cmp.Or(s.checkConfig(c, k), checkReviewer(c, string(k.Reviewer))); err != nil {
 			return err
 		}
+		k.CA = savedtext.Storable(k.CA)
+		k.Keys = keysource.StorableKeys(k.Keys)
 		a.Note("host", k.Host)
 		s.warnOfConfig(c, config.Kubernetes, k)
 		config.Kubernetes = k

@@ -2,16 +2,13 @@ package keysource
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state"
 )
-
-// commentedPEMLevel is the feature level from which all nodes can read a stored value with a commented-out block.
-const commentedPEMLevel = min(13, state.Level)
 
 // CheckPEM checks the values of a setting that has trusted keys or CAs. It returns errs.BadRequest if one fails
 // [savedtext.CheckStorable], and warns about a block that OpenSSL may skip.
@@ -32,10 +29,8 @@ func CheckPEM(c *node.Call, field string, values ...string) error {
 			return errs.Invalid(field, "can't be read: %s%v", item, err)
 		}
 
-		tooEarly := c.View.Membership.Level < commentedPEMLevel
-		if tooEarly && savedtext.NeedsComments([]byte(value)) { // older nodes would trust none of the blocks
-			return errs.InField(field, errs.Errorf(errs.ClusterLevel, "a commented-out block in '%s' requires feature "+
-				"level %d; remove the block, or upgrade all nodes", field, commentedPEMLevel))
+		if savedtext.Storable(value) != value {
+			c.WarnMinor(field + ": " + item + "Signet doesn't store the PEM blocks that are commented out")
 		}
 
 		switch warning, minor := savedtext.RepairWarning([]byte(value)); {
@@ -46,4 +41,13 @@ func CheckPEM(c *node.Call, field string, values ...string) error {
 		}
 	}
 	return nil
+}
+
+// StorableKeys applies [savedtext.Storable] to a list of pasted keys, and returns a new list.
+func StorableKeys(keys []string) []string {
+	storable := slices.Clone(keys)
+	for i, text := range storable {
+		storable[i] = savedtext.Storable(text)
+	}
+	return storable
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	facts "github.com/signet-kms/signet/kms/settings"
 )
@@ -86,8 +87,10 @@ func normalValue(f facts.Field, v jsontext.Value) (jsontext.Value, error) {
 	return v, nil
 }
 
-// normalText gives a text of several lines, such as a policy or PEM, the line ends that a heredoc has.
+// normalText gives a text of several lines, such as a policy or PEM, the line ends that a heredoc has. It also
+// removes commented-out PEM blocks, which the server doesn't store.
 func normalText(text string) string {
+	text = savedtext.Storable(text)
 	if !strings.Contains(text, "\n") {
 		return text
 	}
