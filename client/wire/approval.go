@@ -14,9 +14,9 @@ type ApprovalRuleRequest struct {
 	// How many of the approvers must approve a request, from 1 to 8.
 	Required Int `json:"required,omitzero" api:"required" widens:"down"`
 	// How long a request stays valid after it is approved, up to 7 days.
-	TTL Duration `json:"ttl,omitzero" default:"1h" api:"zero" widens:"up"`
+	TTL Duration `json:"ttl,omitzero" default:"1h" widens:"up"`
 	// The most digests that one request can cover, up to 1,000.
-	MaxSignatures Int `json:"max_signatures,omitzero" default:"10" api:"zero" widens:"up"`
+	MaxSignatures Int `json:"max_signatures,omitzero" default:"10" widens:"up"`
 	// The path of the `jwt` or `oidc` auth method at which the job logs in. It needs `requester_role`.
 	RequesterMount String `json:"requester_mount,omitzero"`
 	// The only role that may ask for signatures. The rule pins the current settings of this role and its auth method.

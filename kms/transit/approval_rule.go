@@ -1,7 +1,9 @@
 package transit
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -223,14 +225,16 @@ func parseRule(
 		return nil, err
 	}
 
-	ttl := defaultRuleTTL
-	if req.TTL.Set {
-		ttl = req.TTL.Value
+	ttl := cmp.Or(req.TTL.Value, defaultRuleTTL)
+	if req.TTL.Set && req.TTL.Value == 0 {
+		c.Warn("ttl is 0, so the rule uses the default of 1 hour; 0 doesn't mean unlimited")
 	}
-	most := int64(defaultSignatures)
-	if req.MaxSignatures.Set {
-		most = req.MaxSignatures.Value
+
+	most := cmp.Or(req.MaxSignatures.Value, defaultSignatures)
+	if req.MaxSignatures.Set && req.MaxSignatures.Value == 0 {
+		c.Warn(fmt.Sprintf("max_signatures is 0, so the rule uses the default of %d; 0 doesn't mean unlimited", most))
 	}
+
 	switch n := req.Required.Value; {
 	case n < 1 || n > int64(min(maxRequired, len(req.Approvers))):
 		return nil, errs.Invalid("required", "must be from 1 to %d, and at most the number of approvers", maxRequired)

@@ -201,12 +201,23 @@ func TestApprovalShowsAsCompletedOnceItIsUsed(t *testing.T) {
 	}
 }
 
+func TestZeroLimitOfARuleMeansTheDefault(t *testing.T) {
+	t.Parallel()
+	k := ruledKeyOnNewNode(t)
+	for field, want := range map[string]int64{"ttl": 3600, "max_signatures": 10} {
+		reply := k.ok(k.setRule(object{field: 0}))
+
+		k.wantWords(reply, field+" is 0")
+		if got := apitest.Number(t, reply, "data", field); got != want {
+			t.Errorf("%s is %d, want %d", field, got, want)
+		}
+	}
+}
+
 func TestApprovalRejectsMistakes(t *testing.T) {
 	t.Parallel()
 	k := ruledKeyOnNewNode(t)
 	for field, rule := range map[string]object{
-		"ttl":             {"ttl": 0},
-		"max_signatures":  {"max_signatures": 0},
 		"requester_mount": {"requester_role": "r"},
 		"requester_role":  {"requester_mount": "people"},
 	} {

@@ -44,12 +44,6 @@ func completeRule(o *object, s settings) error {
 		s[name] = encode(strings.TrimPrefix(strings.Trim(s.text(name), "/"), "auth/"))
 	}
 
-	for _, name := range []string{"ttl", "max_signatures"} {
-		if isZero(s[name]) {
-			return &fault{name, "can't be 0; leave it out to get the default"}
-		}
-	}
-
 	// A stored rule has a role without a mount once that mount is disabled.
 	hasMount := s.text("requester_mount") != "" || o.requesterChanged
 	switch hasRole := s.text("requester_role") != ""; {
@@ -108,6 +102,20 @@ func (r *reader) rememberRule(old *object) {
 		r.rules = append(r.rules, old)
 	case old.rule != nil && r.byID[old.rule.id] == nil:
 		r.rules = append(r.rules, old.rule)
+	}
+}
+
+// warnOfZeroLimits warns about the rules in the files that set a limit to 0. The server can't warn about them, because
+// apply sends it the default instead.
+func (r *reader) warnOfZeroLimits() {
+	for _, o := range r.objects {
+		for _, s := range o.given {
+			isLimit := o.block == ruleBlock && among("ttl max_signatures", s.name)
+			if isLimit && string(s.value) == "0" {
+				r.env.Note(fmt.Sprintf("warning: %s of %s is 0, so the rule uses the default; 0 doesn't mean unlimited",
+					s.name, o))
+			}
+		}
 	}
 }
 

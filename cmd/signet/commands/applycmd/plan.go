@@ -44,6 +44,7 @@ func makePlan(c *cluster, r *reader, prune bool) ([]*change, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.warnOfZeroLimits()
 	r.warnOfLockout(plan)
 	var resets, removals []*change
 	if prune {
