@@ -35,7 +35,7 @@ type Env struct {
 	beforeToken       func() // set by Action; may be nil
 
 	interrupted  <-chan struct{} // closed by the first SIGINT or SIGTERM; set by Execute
-	inputs       []inputFile     // the files that the command has opened; only one goroutine may open inputs
+	inputs       []*inputFile    // the files that the command has opened; only one goroutine may open inputs
 	printsResult bool            // whether the result goes to stdout instead of --out; set by Action
 }
 

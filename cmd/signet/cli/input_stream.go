@@ -41,9 +41,9 @@ func (c *Env) OpenInput(name string) (_ *Input, err error) {
 		return nil, err
 	}
 
-	if info, err := in.file.Stat(); err == nil && info.Mode().IsRegular() {
-		in.size = info.Size()
-		in.r = bufio.NewReader(in.file)
+	if regular := c.inputOf(in.file); regular != nil {
+		in.size = regular.info.Size()
+		in.r = bufio.NewReader(regular)
 	} else {
 		in.r = bufio.NewReader(&interruptibleReader{source: in.file, interrupted: c.interrupted})
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/signet-kms/signet/client/savedtext"
 )
@@ -17,18 +18,23 @@ type Output struct {
 }
 
 // WriteOutput runs write on an output. It first rejects an output that is one of the command's inputs, or that can't be
-// created. A file appears only when it is complete.
+// created. A file appears only when it is complete. Stdout may append to an input that has been read to its end.
 func (c *Env) WriteOutput(to Output, write func(io.Writer) error) error {
 	if to.Path != "" {
 		return c.saveFile(to, write)
 	}
 
 	stdout, before := c.stdoutFile()
-	if err := c.checkNotInput(before); err != nil {
+	if err := c.checkStdoutKeepsInputs(); err != nil {
 		return err
 	}
 
-	err := write(c.Stdout)
+	w := c.Stdout
+	if c.checkNotInput(before) != nil {
+		w = &inputAppender{c: c, stdout: before}
+	}
+
+	err := write(w)
 	if err == nil || !to.Discard || stdout == nil {
 		return err
 	}
@@ -57,10 +63,44 @@ func (c *Env) stdoutFile() (*os.File, os.FileInfo) {
 	return stdout, info
 }
 
-// An inputFile is a regular file that the command reads, and so must not write to.
+// An inputFile is a regular file that the command reads, and so must not overwrite.
 type inputFile struct {
-	name string
-	info os.FileInfo
+	name     string
+	info     os.FileInfo
+	file     *os.File
+	finished bool // Read has reached the end
+}
+
+// Read stays at the end once it has reached it, so that the command never reads what it has appended.
+func (in *inputFile) Read(p []byte) (int, error) {
+	if in.finished {
+		return 0, io.EOF
+	}
+
+	n, err := in.file.Read(p)
+	in.finished = errors.Is(err, io.EOF)
+	return n, err
+}
+
+func (in *inputFile) sameFileError() error {
+	return UsageError("the output is the same file as the input ("+Printable(InputName(in.name))+")",
+		"write the output to another file; if you used >, the shell has already emptied the input")
+}
+
+// An inputAppender writes to a stdout that appends to one of the command's inputs.
+type inputAppender struct {
+	c      *Env
+	stdout os.FileInfo
+}
+
+// Write fails if the command is still reading that input, because it would go on to read its own output.
+func (a *inputAppender) Write(p []byte) (int, error) {
+	for _, input := range a.c.inputs {
+		if !input.finished && os.SameFile(input.info, a.stdout) {
+			return 0, input.sameFileError()
+		}
+	}
+	return a.c.Stdout.Write(p)
 }
 
 // OpenFile opens a file for reading, and protects it from the command's output. Unlike OpenInput, it doesn't treat "-"
@@ -78,25 +118,48 @@ func (c *Env) OpenFile(name string) (*os.File, error) {
 	return f, nil
 }
 
-// protectInput records an input. If the command will print into that file, it fails now, before it has any effect.
+// protectInput records an input. If printing the result would overwrite that file, it fails now, before the command
+// has any effect.
 func (c *Env) protectInput(name string, f *os.File) error {
 	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-		c.inputs = append(c.inputs, inputFile{name, info})
+		c.inputs = append(c.inputs, &inputFile{name: name, info: info, file: f})
 	}
 	if !c.printsResult {
 		return nil
 	}
+	return c.checkStdoutKeepsInputs()
+}
 
-	_, stdout := c.stdoutFile()
-	return c.checkNotInput(stdout)
+// inputOf returns the newest record that protectInput made for f, or nil if f isn't a regular file.
+func (c *Env) inputOf(f *os.File) *inputFile {
+	for _, input := range slices.Backward(c.inputs) {
+		if input.file == f {
+			return input
+		}
+	}
+	return nil
+}
+
+// checkStdoutKeepsInputs fails if stdout is one of the inputs, unless it appends to that file.
+func (c *Env) checkStdoutKeepsInputs() error {
+	stdout, info := c.stdoutFile()
+	if stdout == nil || hasAppendFlag(stdout) {
+		return nil
+	}
+
+	offset, err := stdout.Seek(0, io.SeekCurrent)
+	followsContent := err == nil && offset > 0 && offset == info.Size()
+	if followsContent {
+		return nil
+	}
+	return c.checkNotInput(info)
 }
 
 // checkNotInput compares files instead of names, so that it also detects links and redirections. The output may be nil.
 func (c *Env) checkNotInput(output os.FileInfo) error {
 	for _, input := range c.inputs {
 		if os.SameFile(input.info, output) {
-			return UsageError("the output is the same file as the input ("+Printable(InputName(input.name))+")",
-				"write the output to another file; if you used >, the shell has already emptied the input")
+			return input.sameFileError()
 		}
 	}
 	return nil
