@@ -19,6 +19,11 @@ type ScheduledSnapshots struct {
 	// Whether the leader's last backup is so large that it can be restored only into an empty data directory.
 	TooLarge bool `json:"too_large,omitzero"`
 
+	// The number of key versions that the leader's newest backup lacks. The leader saves them within minutes, and
+	// `status` stays `ok` unless that fails.
+	UnsavedCount int                 `json:"unsaved_key_version_count,omitzero"`
+	Unsaved      []UnsavedKeyVersion `json:"unsaved_key_versions,omitempty"` // Up to 10 of those key versions.
+
 	Snapshots []ScheduledSnapshot `json:"snapshots"` // Up to 100 backups, newest first.
 	Failures  []SnapshotFailure   `json:"failures"`  // Up to 20 failed attempts for each node since it started, newest first.
 	Nodes     []SnapshotSchedule  `json:"nodes"`     // The schedule of each node.
@@ -44,6 +49,14 @@ type ScheduledSnapshot struct {
 	Bytes           int64     `json:"bytes"`            // The size of the file.
 	Index           uint64    `json:"index"`            // The index of the last Raft log entry in the backup.
 	ShareGeneration uint32    `json:"share_generation"` // The set of shares that decrypts the backup. Each rekey starts a new set.
+}
+
+// UnsavedKeyVersion is a key version that the leader's newest scheduled backup lacks.
+type UnsavedKeyVersion struct {
+	Mount   string `json:"mount"`           // The path of the key's mount.
+	Name    string `json:"name"`            // The name of the key.
+	Issuer  string `json:"issuer,omitzero"` // The issuer that owns the key. It is absent for a transit key.
+	Version int    `json:"version"`         // The number of the version.
 }
 
 // SnapshotFailure is a failed attempt to write a scheduled backup.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,12 @@ const (
 	// scheduleRetry is the longest wait before a failed backup is retried.
 	scheduleRetry = time.Minute
 
+	// interimGap is the shortest time from the end of one attempt to an interim backup.
+	interimGap = time.Minute
+
+	// keyCheckEvery is how often the leader looks for key versions that its newest backup lacks.
+	keyCheckEvery = 10 * time.Second
+
 	// stalledAfter is how long a scheduled backup may take before the node reports a stall.
 	stalledAfter = 5 * time.Minute
 
@@ -36,9 +43,9 @@ type scheduleStats struct {
 	tooLong           atomic.Bool  // the last backup is too large to restore into a running cluster
 }
 
-// RunSchedule writes backups at the configured interval while this node is the leader. A new leader
-// looks for earlier backups only in its own backup directory, so a leadership change may cause an
-// extra backup.
+// RunSchedule writes backups while this node is the leader: a regular one at the configured interval, and an interim
+// one soon after the state gets new key material. A new leader looks for earlier backups only in its own backup
+// directory, so a leadership change may cause an extra backup.
 //
 // RunSchedule returns soon after ctx is done, even if the directory is on a hung volume.
 func (s *Service) RunSchedule(ctx context.Context) {
@@ -66,44 +73,113 @@ func (s *Service) directoryStalled() bool {
 	return since != nil && time.Since(*since) >= stalledAfter
 }
 
-func (s *Service) followSchedule(ctx context.Context) {
-	plan := s.cfg.Snapshots
-	done := s.watchDirectory()
-	last := newestBackup(plan.Dir)
-	done()
+// timetable has the times at which backups become due, on the monotonic clock. The replicated time plays no part,
+// because it stands still while it is ahead of the wall clock.
+type timetable struct {
+	regular time.Time
+	interim time.Time // an interim backup also needs a reason
+}
 
-	for ctx.Err() == nil {
-		s.attempts.setDue(last.Add(plan.Every))
-		clock.Sleep(ctx, min(500*time.Millisecond, plan.Every/4))
-		if !s.proposer.Leading() || time.Since(last) < plan.Every {
-			continue
+func (s *Service) followSchedule(ctx context.Context) {
+	wasLeading := false
+	for {
+		clock.Sleep(ctx, min(500*time.Millisecond, s.cfg.Snapshots.Every/4))
+		if ctx.Err() != nil {
+			return
 		}
-		last = time.Now()
-		began := clock.Now()
-		name, size, err := s.scheduledBackup()
-		switch {
-		case errors.Is(err, errNothingNew): // the existing backup is still current
-			s.attempts.succeeded(name, began)
-			s.scheduled.lastTime.Store(last.Unix())
-			s.log.Debug("skipped a scheduled backup because nothing has changed", "file", name)
-		case err == nil:
-			s.attempts.succeeded(name, began)
-			s.scheduled.succeeded.Add(1)
-			s.scheduled.lastTime.Store(last.Unix())
-			s.scheduled.size.Store(size)
-			s.log.Info("scheduled backup saved", "file", name, "bytes", size)
-		case ctx.Err() == nil && !errors.Is(err, errs.Sealed):
-			s.attempts.failed(s.store.Identity().NodeID, err)
-			s.scheduled.failed.Add(1)
-			s.log.Error("scheduled backup failed; retrying later", "error", err)
-			last = last.Add(-max(0, plan.Every-scheduleRetry))
+
+		leading := s.proposer.Leading()
+		if leading && !wasLeading {
+			s.takeOverSchedule()
+		}
+		if leading {
+			s.backUpIfDue(ctx, time.Now())
+		}
+		wasLeading = leading
+	}
+}
+
+// takeOverSchedule learns from the directory what this node, or another that shares the directory, has saved.
+func (s *Service) takeOverSchedule() {
+	done := s.watchDirectory()
+	defer done()
+
+	plan := s.cfg.Snapshots
+	next := s.attempts.timetable()
+	if written := newestRegularBackup(plan.Dir); !written.IsZero() {
+		due := time.Now().Add(plan.Every - time.Since(written))
+		if due.After(next.regular) {
+			next.regular = due
 		}
 	}
+
+	s.attempts.setTimetable(next)
+	s.attempts.setSavedKeys(s.readSavedKeys(plan.Dir))
+}
+
+// backUpIfDue makes at most one attempt at a backup, and plans the next.
+func (s *Service) backUpIfDue(ctx context.Context, now time.Time) {
+	next := s.attempts.timetable()
+	regular := !now.Before(next.regular)
+	if !regular && now.Before(next.interim) {
+		return
+	}
+
+	if !regular && !s.needsInterimBackup() {
+		next.interim = now.Add(keyCheckEvery)
+		s.attempts.setTimetable(next)
+		return
+	}
+
+	began := time.Now()
+	succeeded := s.attemptBackup(ctx, !regular)
+
+	every := s.cfg.Snapshots.Every
+	next.interim = now.Add(time.Since(began) + interimGap)
+	switch {
+	case regular && succeeded:
+		next.regular = now.Add(every)
+	case regular:
+		next.regular = now.Add(min(every, scheduleRetry))
+	}
+	s.attempts.setTimetable(next)
+}
+
+// needsInterimBackup reports whether the newest backup lacks a key version. A failed attempt is always repeated, so
+// that the status recovers even if that key has since been deleted.
+func (s *Service) needsInterimBackup() bool {
+	unsaved, _ := s.unsavedKeys()
+	return unsaved > 0 || s.attempts.isFailing()
+}
+
+// attemptBackup runs scheduledBackup, records its outcome, and reports whether the directory now has a current backup.
+func (s *Service) attemptBackup(ctx context.Context, interim bool) bool {
+	began := clock.Now()
+	name, size, err := s.scheduledBackup(interim)
+	switch {
+	case errors.Is(err, errNothingNew): // the existing backup is still current
+		s.log.Debug("skipped a scheduled backup because nothing has changed", "file", name)
+	case err == nil:
+		s.scheduled.succeeded.Add(1)
+		s.scheduled.size.Store(size)
+		s.log.Info("scheduled backup saved", "file", name, "bytes", size)
+	case ctx.Err() != nil || errors.Is(err, errs.Sealed):
+		return false
+	default:
+		s.attempts.failed(s.store.Identity().NodeID, err)
+		s.scheduled.failed.Add(1)
+		s.log.Error("scheduled backup failed; retrying later", "error", err)
+		return false
+	}
+
+	s.attempts.succeeded(name, began)
+	s.scheduled.lastTime.Store(time.Now().Unix())
+	return true
 }
 
 // scheduledBackup writes a backup and a matching tombstones file. It removes old backups only after
 // it has read both new files back.
-func (s *Service) scheduledBackup() (name string, size int64, err error) {
+func (s *Service) scheduledBackup(interim bool) (name string, size int64, err error) {
 	done := s.watchDirectory()
 	defer done()
 
@@ -117,10 +193,14 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 		return "", 0, err
 	}
 	name = b.Name()
+	if interim {
+		name = strings.TrimSuffix(name, backupSuffix) + interimSuffix
+	}
 	warning := b.Warning()
 	s.scheduled.tooLong.Store(warning != "")
 	path, t := filepath.Join(dir, name), b.tombstones()
-	if current := b.sameIn(dir); current != "" {
+	if current := b.sameIn(dir, interim); current != "" {
+		s.attempts.setSavedKeys(keysOf(b.snap.State))
 		return current, 0, errNothingNew
 	}
 	record := &audit.Record{
@@ -134,13 +214,14 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 	}
 	// Save tombstones with every backup. A restore should use the newest tombstones file, even with
 	// an older backup.
-	if _, err := writeVerified(filepath.Join(dir, t.Name()), t.write, readTombstonesBack); err != nil {
+	if _, err := writeVerified(tombstonesBeside(path), t.write, readTombstonesBack); err != nil {
 		return "", 0, err
 	}
+	s.attempts.setSavedKeys(keysOf(b.snap.State))
 	if warning != "" {
 		s.log.Warn("scheduled backup is too large to restore into a running cluster", "file", name, "reason", warning)
 	}
-	return name, size, s.prune(dir, name, b.meta.ClusterID)
+	return name, size, s.prune(dir, backupFile{name, &b.meta})
 }
 
 // errNothingNew means that the current state has already been backed up.

@@ -22,9 +22,12 @@ import (
 
 // sameIn returns the name of an intact backup in dir, with intact tombstones, from which b differs at
 // most by checkpoints of the audit logs, or "". Writing a backup leads to a checkpoint, so that cannot
-// be a reason for the next.
-func (b *Backup) sameIn(dir string) string {
+// be a reason for the next. An interim backup can't stand in for a regular one, because it isn't kept as long.
+func (b *Backup) sameIn(dir string, interim bool) string {
 	for _, name := range slices.Backward(backupsIn(dir)) {
+		if isInterim(name) && !interim {
+			continue
+		}
 		index, _ := strconv.ParseUint(backupName.FindStringSubmatch(name)[2], 10, 64) // too large is not in the range
 		if index < b.snap.State.LastChange() || index > b.meta.Index {
 			continue
@@ -114,8 +117,13 @@ func readTombstonesBack(r io.Reader) error {
 	return set.Done()
 }
 
-// backupName matches the names that Backup.Name returns, and captures the time and the index.
-var backupName = regexp.MustCompile(`^signet-(\d{8}T\d{6}Z)-(\d+)\.snapshot$`)
+// backupName matches the names of scheduled backups, and captures the time and the index.
+var backupName = regexp.MustCompile(`^signet-(\d{8}T\d{6}Z)-(\d+)(?:-interim)?\.snapshot$`)
+
+// interimSuffix ends the name of a backup that was written for new key material, between two regular backups.
+const interimSuffix = "-interim" + backupSuffix
+
+func isInterim(name string) bool { return strings.HasSuffix(name, interimSuffix) }
 
 // backupsIn lists the backups in a directory, sorted by the time and index in their names.
 func backupsIn(dir string) []string {
@@ -142,10 +150,10 @@ func backupsIn(dir string) []string {
 	return names
 }
 
-// newestBackup returns when the newest backup in dir was written, or zero if there is none.
-func newestBackup(dir string) time.Time {
+// newestRegularBackup returns when the newest regular backup in dir was written, or zero if there is none.
+func newestRegularBackup(dir string) time.Time {
 	var newest time.Time
-	for _, name := range backupsIn(dir) {
+	for _, name := range slices.DeleteFunc(backupsIn(dir), isInterim) {
 		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.ModTime().After(newest) && info.ModTime().Before(time.Now()) {
 			newest = info.ModTime()
 		}
@@ -153,34 +161,62 @@ func newestBackup(dir string) time.Time {
 	return newest
 }
 
-// prune removes this cluster's oldest backups until Snapshots.Keep remain. It never removes the
-// file just written, unreadable files or backups of other clusters.
-func (s *Service) prune(dir, written, clusterID string) error {
-	type file struct {
-		name string
-		meta *backup.Meta
-	}
-	var others []file
+type backupFile struct {
+	name string
+	meta *backup.Meta
+}
+
+// backupsOf lists one cluster's readable backups in dir, oldest first. It sorts them by their position in the Raft log,
+// because the times in their names may come from a wrong clock.
+func backupsOf(dir, clusterID string) []backupFile {
+	var files []backupFile
 	for _, name := range backupsIn(dir) {
-		if m, _ := readHead(filepath.Join(dir, name)); name != written && m != nil && m.ClusterID == clusterID {
-			others = append(others, file{name, m})
+		if m, _ := readHead(filepath.Join(dir, name)); m != nil && m.ClusterID == clusterID {
+			files = append(files, backupFile{name, m})
 		}
 	}
-	// Sort by position in the raft log. The times in the file names are unreliable, because the
-	// clock may have been wrong.
-	slices.SortStableFunc(others, func(a, b file) int { return comparePositions(a.meta, b.meta) })
-	for ; len(others) > max(0, s.cfg.Snapshots.Keep-1); others = others[1:] {
+	slices.SortStableFunc(files, func(a, b backupFile) int { return comparePositions(a.meta, b.meta) })
+	return files
+}
+
+// prune removes the backups that the one just written makes obsolete. It never removes unreadable files or backups of
+// other clusters.
+func (s *Service) prune(dir string, written backupFile) error {
+	for _, file := range obsolete(backupsOf(dir, written.meta.ClusterID), written, s.cfg.Snapshots.Keep) {
 		// Remove the tombstones file before its backup. Pruning only lists backups, so a tombstones
 		// file left on its own would never be removed.
-		oldest := filepath.Join(dir, others[0].name)
-		if err := os.Remove(tombstonesBeside(oldest)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		path := filepath.Join(dir, file.name)
+		if err := os.Remove(tombstonesBeside(path)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
-		if err := os.Remove(oldest); err != nil {
+		if err := os.Remove(path); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// obsolete chooses the files to remove from a list that begins with the oldest. Any backup replaces the interim backups
+// before it. Only a regular backup also removes the oldest of the others, until keep files remain.
+func obsolete(files []backupFile, written backupFile, keep int) []backupFile {
+	var remove, others []backupFile
+	for _, file := range files {
+		// An interim backup from before a recovery may have keys that the recovery lost, so it counts as regular.
+		sameHistory := file.meta.ClusterEpoch == written.meta.ClusterEpoch
+		switch {
+		case file.name == written.name:
+		case !isInterim(file.name) || !sameHistory:
+			others = append(others, file)
+		case comparePositions(file.meta, written.meta) <= 0:
+			remove = append(remove, file)
+		}
+	}
+
+	if isInterim(written.name) {
+		return remove
+	}
+	excess := max(0, len(others)-max(0, keep-1))
+	return append(remove, others[:excess]...)
 }
 
 // comparePositions orders the backups of one cluster from oldest to newest. Raft indexes are

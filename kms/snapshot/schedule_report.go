@@ -34,17 +34,42 @@ const (
 // attempts is this node's memory of its scheduled backups.
 type attempts struct {
 	mu        sync.Mutex
-	due       time.Time
+	next      timetable
+	saved     savedKeys              // what the newest backup in this node's directory contains
 	failures  []wire.SnapshotFailure // newest first
 	failing   bool                   // the last attempt failed
 	current   string                 // name of the file that the last successful attempt wrote or found
 	currentAt time.Time
 }
 
-func (a *attempts) setDue(due time.Time) {
+func (a *attempts) timetable() timetable {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.due = due
+	return a.next
+}
+
+func (a *attempts) setTimetable(next timetable) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.next = next
+}
+
+func (a *attempts) savedKeys() savedKeys {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.saved
+}
+
+func (a *attempts) setSavedKeys(saved savedKeys) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.saved = saved
+}
+
+func (a *attempts) isFailing() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.failing
 }
 
 func (a *attempts) succeeded(name string, began time.Time) {
@@ -68,6 +93,10 @@ type scheduleReport struct {
 	Failing  bool                   `json:"failing"`
 	TooLarge bool                   `json:"too_large"`
 	Next     time.Time              `json:"next"`
+
+	// Only the leader sets these.
+	UnsavedCount int                      `json:"unsaved_count"`
+	Unsaved      []wire.UnsavedKeyVersion `json:"unsaved"`
 }
 
 type reportedFile struct {
@@ -135,11 +164,19 @@ func (s *Service) ownReport() scheduleReport {
 	if record := s.machine.SharesRecord(); record != nil {
 		r.Files = listBackups(plan.Dir, record.ClusterID, s.store.Identity().NodeID)
 	}
+	if leader, _ := s.store.Leader(); leader == s.store.Identity().NodeID {
+		r.UnsavedCount, r.Unsaved = s.unsavedKeys()
+	}
+
 	a := &s.attempts
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r.Failures, r.Failing, r.TooLarge = a.failures, a.failing, s.scheduled.tooLong.Load()
-	r.Next = clock.Now().Add(max(0, time.Until(a.due))).UTC().Truncate(time.Second)
+	due := a.next.regular
+	if needsInterim := r.UnsavedCount > 0 || a.failing; needsInterim && a.next.interim.Before(due) {
+		due = a.next.interim
+	}
+	r.Next = clock.Now().Add(max(0, time.Until(due))).UTC().Truncate(time.Second)
 	for i, f := range r.Files {
 		if filepath.Base(f.Snapshot.Path) == a.current {
 			r.Files[i].CurrentAt = a.currentAt
@@ -203,6 +240,8 @@ func mergeReports(reports []scheduleReport, leader string, now time.Time) *wire.
 		out.Latest = &out.Snapshots[0]
 	}
 	out.Next, out.TooLarge = leading.Next, leading.TooLarge
+	out.UnsavedCount = leading.UnsavedCount
+	out.Unsaved = leading.Unsaved
 	switch every := time.Duration(leading.Schedule.Every) * time.Second; {
 	case !leading.Schedule.Answered:
 		out.Status = wire.ScheduleUnknown

@@ -89,6 +89,38 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 	apitest.WantStatus(t, verify(n, raw), 200)
 }
 
+// A key that the old leader had no time to save is saved by the new leader, which keeps the regular backup.
+func TestNewLeaderBacksUpANewKey(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "backups")
+	c := apitest.NewCluster(t, 2)
+	for _, n := range c.Nodes {
+		n.Configure(fmt.Sprintf("snapshots {\n  directory = %q\n  every = \"6h\"\n  keep = 1\n}", dir))
+		n.Restart()
+		c.Unseal(n)
+		c.Settle()
+	}
+	poll.Eventually(t, "the first backup exists", func() bool {
+		whole, _ := fixture.ScheduledSnapshots(t, dir)
+		return len(whole) > 0
+	})
+
+	old := c.Leader()
+	old.Must("transit/keys/orders", object{"type": "aes256-gcm96"})
+	old.Must("sys/step-down", nil)
+
+	var schedule wire.ScheduledSnapshots
+	raft := old.Client(old.Root()).Raft()
+	poll.Eventually(t, "an interim backup has the key", func() bool {
+		schedule, _ = raft.ScheduledSnapshots(t.Context()) // empty on an error
+		saved := schedule.Status == wire.ScheduleOK && schedule.UnsavedCount == 0
+		return saved && strings.HasSuffix(schedule.Latest.Path, "-interim.snapshot")
+	})
+	if got := len(schedule.Snapshots); got != 2 {
+		t.Errorf("there are %d backups, want a regular and an interim one: %+v", got, schedule.Snapshots)
+	}
+}
+
 // Killing the node never leaves a partial file with the name of a complete snapshot.
 func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 	t.Parallel()

@@ -3,6 +3,7 @@ package operatorcmd
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,9 +16,9 @@ func newSnapshotListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "list the scheduled backups of all nodes", Args: cli.ExactArgs(),
 		Long: `Lists the newest 100 scheduled backups in the backup directories of all nodes.
-You can send the command to any node. The schedule's status, next attempt, and
-last failure are printed on stderr, or as fields with -o json. Requires read on
-sys/storage/raft/snapshots.`,
+You can send the command to any node. The schedule's status, next attempt, last
+failure, and any key versions that aren't backed up yet are printed on stderr,
+or as fields with -o json. Requires read on sys/storage/raft/snapshots.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -62,6 +63,9 @@ func scheduleNotes(s wire.ScheduledSnapshots) []string {
 		f := s.Failures[0]
 		notes = append(notes, fmt.Sprintf("last failure: %s on %s: %s", utc(f.Time), f.NodeID, f.Error))
 	}
+	if s.UnsavedCount > 0 {
+		notes = append(notes, "warning: these key versions aren't in the newest backup yet: "+unsavedKeys(s))
+	}
 	if s.TooLarge {
 		notes = append(notes, "warning: the last backup is too large to restore into the running cluster; a restore into an empty data directory works")
 	}
@@ -76,6 +80,22 @@ func scheduleNotes(s wire.ScheduledSnapshots) []string {
 		}
 	}
 	return notes
+}
+
+func unsavedKeys(s wire.ScheduledSnapshots) string {
+	var names []string
+	for _, v := range s.Unsaved {
+		owner := v.Mount + "/" + v.Name
+		if v.Issuer != "" {
+			owner = "issuer " + v.Issuer
+		}
+		names = append(names, fmt.Sprintf("%s version %d", owner, v.Version))
+	}
+
+	if more := s.UnsavedCount - len(names); more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(names, ", ")
 }
 
 func utc(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -77,7 +77,7 @@ function* ofServers(servers, seal) {
   }
 }
 
-function* ofBackups({ status, leader, failures, current_at, too_large }) {
+function* ofBackups({ status, leader, failures, current_at, too_large, unsaved_key_version_count, unsaved_key_versions }) {
   const save = { command: "signet operator snapshot save signet.snapshot" };
   const meanwhile = "This command saves one meanwhile, but does not fix the schedule.";
   if (status === "failing") {
@@ -97,6 +97,15 @@ function* ofBackups({ status, leader, failures, current_at, too_large }) {
   if (status === "overdue") {
     yield need(NOW, "Backups are overdue.",
       phrase`The last was current ${relative(current_at)}. Check the server log of ${named(leader)}. ${meanwhile}`, save);
+  }
+  if (unsaved_key_version_count) {
+    const names = unsaved_key_versions.map((v) =>
+      `${v.issuer ? `issuer ${v.issuer}` : `${v.mount}/${v.name}`} version ${v.version}`);
+    const more = unsaved_key_version_count - names.length;
+    if (more) names.push(`${more} more`);
+
+    yield need(SOON, `${count(unsaved_key_version_count, "key version isn't", "key versions aren't")} backed up yet.`,
+      `The newest backup lacks ${listOf(names)}. The leader tries to save a backup within a minute.`, save);
   }
   if (too_large) {
     yield need(NOTE, "The last backup is too large for a running cluster.",
