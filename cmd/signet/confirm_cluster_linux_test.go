@@ -1,26 +1,9 @@
 package main
 
-import (
-	"io"
-	"os/exec"
-	"strings"
-	"syscall"
-	"testing"
-
-	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
-	"github.com/signet-kms/signet/test/harness/testtier"
-)
+import "testing"
 
 func TestClusterCommandsAtATerminal(t *testing.T) {
-	testtier.SkipIfQuick(t, "starts a daemon")
-	t.Parallel()
-	dir := t.TempDir()
-	address, stop, err := startDaemon(dir, "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")
-	t.Cleanup(stop)
-	if err != nil {
-		t.Fatal(err)
-	}
-
+	s := startShell(t)
 	for _, c := range []struct {
 		args, typed, want string
 		code              int
@@ -34,28 +17,6 @@ func TestClusterCommandsAtATerminal(t *testing.T) {
 		{"rotate", "", "rotated the barrier key", 0},
 		{"snapshot save b.snapshot", "", "saved the backup to b.snapshot", 0},
 	} {
-		person, terminal := ptytest.Open(t)
-		if _, err := person.WriteString(c.typed + "\n"); err != nil {
-			t.Fatal(err)
-		}
-
-		cmd := exec.CommandContext(t.Context(), "signet", strings.Fields("operator "+c.args)...)
-		cmd.Dir = dir
-		cmd.Env = []string{"SIGNET_ADDR=" + address, "SIGNET_TOKEN=root", "HOME=" + dir}
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		_ = terminal.Close()
-		screen, _ := io.ReadAll(person) // ends when the command does
-		_ = cmd.Wait()
-
-		if got := cmd.ProcessState.ExitCode(); got != c.code {
-			t.Errorf("%s exited with %d, want %d:\n%s", c.args, got, c.code, screen)
-		}
-		if !strings.Contains(string(screen), c.want) {
-			t.Errorf("%s didn't print %q:\n%s", c.args, c.want, screen)
-		}
+		s.typed("operator "+c.args, c.typed, c.code, c.want)
 	}
 }

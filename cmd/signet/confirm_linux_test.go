@@ -3,15 +3,11 @@ package main
 import (
 	"crypto/ed25519"
 	"crypto/x509"
-	"io"
 	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
 	"github.com/signet-kms/signet/test/harness/testtier"
@@ -36,26 +32,18 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	if err := os.WriteFile(dir+"/role.hcl", []byte(`role "job" {}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// how is a shell's command line that runs signet as "$@". Only exec leaves it to lead the terminal's
-	// foreground group, as a typed command does.
-	const typedIn = `exec "$@"`
+	env := []string{"SIGNET_ADDR=" + address, "SIGNET_TOKEN=root", "HOME=" + dir, "PATH=" + os.Getenv("PATH")}
+	person := &shell{t: t, dir: dir, env: env}
+
+	// how is the command line that is typed, which runs signet as "$@".
+	const typedIn = `"$@"`
 	signet := func(args, typed, how string, code int) string {
 		t.Helper()
-		person, terminal := ptytest.Open(t)
-		_, _ = person.WriteString(typed + "\n")
-		cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", how, "sh", "signet"}, strings.Fields(args)...)...)
-		cmd.Dir, cmd.Env = dir, []string{"SIGNET_ADDR=" + address, "SIGNET_TOKEN=root", "HOME=" + dir, "PATH=" + os.Getenv("PATH")}
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
+		screen, got := person.typeLine(how, args, typed)
+		if got != code {
+			t.Fatalf("signet %s, by %s: exit code %d, want %d\n%s", args, how, got, code, screen)
 		}
-		_ = terminal.Close()
-		screen, _ := io.ReadAll(person) // ends when the command does
-		if _ = cmd.Wait(); cmd.ProcessState.ExitCode() != code {
-			t.Fatalf("signet %s, by %s: %s\n%s", args, how, cmd.ProcessState, screen)
-		}
-		return string(screen)
+		return screen
 	}
 	const client, login = "client write app shop --profile p --auth-method none --allow-unbound-tokens --grant-type refresh_token", "grant create app p --client-id shop --sub ann --aud api"
 	for _, args := range []string{
@@ -166,7 +154,7 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	signet(login+" --claim org=2 -o json", "no", typedIn, 0)
 	signet(login+" --claim org=3", "no", typedIn+" >/dev/null", 0)
 	signet(login+" --claim org=4", "no", typedIn+" 2>/dev/null", 0)
-	if screen := signet(login+" --claim org=5", "no", `"$@"; exit $?`, 0); !strings.Contains(screen, "warning: ") {
+	if screen := signet(login+" --claim org=5", "no", `sh -c '"$@"; exit $?' sh "$@"`, 0); !strings.Contains(screen, "warning: ") {
 		t.Errorf("a script at a terminal is not warned: %s", screen)
 	}
 }

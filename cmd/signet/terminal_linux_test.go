@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"os"
 	"os/exec"
 	"regexp"
@@ -17,6 +16,7 @@ import (
 // A shell runs commands against its own development node, as a script or as a person at a terminal.
 type shell struct {
 	t   *testing.T
+	dir string // where commands at a terminal run
 	env []string
 }
 
@@ -32,7 +32,7 @@ func startShell(t *testing.T) *shell {
 		t.Fatal(err)
 	}
 	env := []string{"SIGNET_ADDR=" + address, "SIGNET_TOKEN=root", "HOME=" + dir, "PATH=" + os.Getenv("PATH")}
-	return &shell{t: t, env: env}
+	return &shell{t: t, dir: dir, env: env}
 }
 
 // script runs a shell script that must succeed, and returns its stdout.
@@ -50,28 +50,66 @@ func (s *shell) script(text string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// typed runs signet at a terminal, and checks its exit code and that the screen matches a pattern.
-func (s *shell) typed(args, reply string, code int, pattern string) {
+// atTerminal runs a command in a new session at a terminal, and returns the screen and the exit code. It sends input
+// immediately, and the reply when the first prompt appears.
+func (s *shell) atTerminal(command []string, input, reply string) (screen string, code int) {
 	s.t.Helper()
 	person, terminal := ptytest.Open(s.t)
-	if _, err := person.WriteString(reply + "\n"); err != nil {
-		s.t.Fatal(err)
+	send := func(text string) {
+		if _, err := person.WriteString(text); err != nil {
+			s.t.Fatal(err)
+		}
 	}
+	send(input)
 
-	cmd := exec.CommandContext(s.t.Context(), "signet", strings.Fields(args)...)
-	cmd.Env = s.env
+	cmd := exec.CommandContext(s.t.Context(), command[0], command[1:]...)
+	cmd.Dir = s.dir
+	cmd.Env = append([]string{"PS1=", "HISTFILE=/dev/null"}, s.env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	if err := cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}
 	_ = terminal.Close()
-	raw, _ := io.ReadAll(person) // ends with an error when the command exits
-	_ = cmd.Wait()
 
-	screen := strings.ReplaceAll(string(raw), "\r", "")
+	prompt := regexp.MustCompile(`(to continue|\(not shown\)|separated by spaces): $`)
+	replied := false
+	buf := make([]byte, 4096)
+	for {
+		n, err := person.Read(buf)
+		if err != nil { // the command has exited
+			break
+		}
+
+		screen += string(buf[:n])
+		if !replied && prompt.MatchString(screen) {
+			send(reply + "\n")
+			replied = true
+		}
+	}
+
+	_ = cmd.Wait()
+	return strings.ReplaceAll(screen, "\r", ""), cmd.ProcessState.ExitCode()
+}
+
+func interactiveBash() []string { return []string{"bash", "--norc", "--noediting", "-i"} }
+
+// typeLine types a command line into an interactive shell. In that line, "$@" stands for signet and its arguments.
+func (s *shell) typeLine(line, args, reply string) (screen string, code int) {
+	s.t.Helper()
+	quoted := "'" + strings.Join(strings.Fields(args), "' '") + "'"
+	input := "set -- signet " + quoted + "; " + line + "; exit 2>/dev/null\n"
+
+	screen, code = s.atTerminal(interactiveBash(), input, reply)
+	return strings.TrimPrefix(screen, input), code
+}
+
+// typed types a signet command, and checks its exit code and that the screen matches a pattern.
+func (s *shell) typed(args, reply string, code int, pattern string) {
+	s.t.Helper()
+	screen, got := s.typeLine(`"$@"`, args, reply)
 	s.t.Logf("$ signet %s\n%s", args, screen)
-	if got := cmd.ProcessState.ExitCode(); got != code {
+	if got != code {
 		s.t.Errorf("signet %s: exit code %d, want %d", args, got, code)
 	}
 	if !regexp.MustCompile("(?m)" + pattern).MatchString(screen) {

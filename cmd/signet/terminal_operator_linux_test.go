@@ -70,7 +70,7 @@ func TestOperatorPrompts(t *testing.T) {
 	s := &shell{t: t, env: []string{"SIGNET_ADDR=" + first, "HOME=" + dir, "PATH=" + os.Getenv("PATH")}}
 	shares := s.script("signet operator init --shares 3 --threshold 3 > ~/init; grep '^share [12]' ~/init")
 
-	// Extra lines don't reach the shell, even without a final line break. With set -m, a command counts as typed.
+	// Extra lines don't reach the shell, even without a final line break. With set -m, a command has the terminal.
 	s.scriptAtTerminal(`set -m; signet operator unseal; stty -icanon min 0; test -z "$(cat)"`, shares)
 	s.typed("operator verify-share", shares, 0, "ignored the extra lines")
 
@@ -132,5 +132,6 @@ func TestKeyListAtATerminalWithAServerWithoutDetails(t *testing.T) {
 	t.Cleanup(server.Close)
 
 	s := &shell{t: t, env: []string{"SIGNET_ADDR=" + server.URL, "SIGNET_TOKEN=root", "HOME=" + t.TempDir()}}
+	s.env = append(s.env, "PATH="+os.Getenv("PATH"))
 	s.typed("key list", "", 0, "^web$")
 }

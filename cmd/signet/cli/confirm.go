@@ -26,11 +26,24 @@ func NewConfirmer(c *Env, cmd *cobra.Command) *Confirmer {
 	return q
 }
 
-// Ask has a person confirm the effect by typing word. effect returns "" if there is nothing to confirm.
+// Ask has a person who typed the command confirm the effect by typing word. effect returns "" if there is nothing to
+// confirm.
 func (q *Confirmer) Ask(ctx context.Context, word string, effect func() string) error {
-	if format, _ := q.c.Format(); q.yes || format == "json" && q.c.field == "" || !q.c.Typed() {
+	if !q.c.Typed() {
 		return nil
 	}
+	return q.AskAtTerminal(ctx, word, effect)
+}
+
+// AskAtTerminal is like Ask, but also asks under ssh -t, under sudo, and on Windows. It is for the commands that
+// have always asked there, such as "approval approve". Using it for any other released command would hang automation.
+func (q *Confirmer) AskAtTerminal(ctx context.Context, word string, effect func() string) error {
+	format, _ := q.c.Format()
+	printsJSON := format == "json" && q.c.field == ""
+	if q.yes || printsJSON || !q.c.HasTerminal() {
+		return nil
+	}
+
 	if text := effect(); text != "" {
 		return q.c.Confirm(ctx, text, word)
 	}

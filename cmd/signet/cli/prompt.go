@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,17 +61,6 @@ func (c *Env) ReadSecret(ctx context.Context, kind string) (client.Secret, error
 
 // Interactive reports whether stdin is a terminal.
 func (c *Env) Interactive() bool { return term.IsTerminal(int(c.Stdin.Fd())) }
-
-// Typed reports whether a person seems to have typed this command, and would see a question. A script
-// that runs at a terminal is not typed.
-func (c *Env) Typed() bool {
-	for _, stream := range []io.Writer{c.Stdout, c.Stderr} {
-		if f, ok := stream.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
-			return false
-		}
-	}
-	return c.Interactive() && leadsForeground(c.Stdin)
-}
 
 // PipedSecrets reads one or more secrets from stdin, one per line. It also accepts the whole output
 // of "operator init", as a table or JSON, from which it picks the requested kind of secret, such as

@@ -88,7 +88,7 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 		if err := missingSecrets(plan); err != nil {
 			return err
 		}
-		if !yes && !c.Typed() {
+		if !yes && !c.HasTerminal() {
 			return cli.UsageError("nothing was changed, "+
 				"because apply needs confirmation and isn't running interactively",
 				"add --yes to apply these changes, or --dry-run to preview them")

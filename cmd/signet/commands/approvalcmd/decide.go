@@ -47,7 +47,7 @@ of those files. Otherwise, it exits with 4.`,
 			err = compareFiles(ctx, c, request.Reason, request.Digests, *files)
 		}
 		if err == nil && request.State == wire.ApprovalPending {
-			err = confirmer.Ask(ctx, "approve", func() string {
+			err = confirmer.AskAtTerminal(ctx, "approve", func() string {
 				return "you are approving this request:" + asText(t.reviewRows(ctx, request))
 			})
 		}

@@ -85,7 +85,7 @@ func onRuleWrite(c *cli.Env, cmd *cobra.Command, write ruleWriter) *cobra.Comman
 		if err != nil {
 			return err
 		}
-		err = confirmer.Ask(ctx, t.key, func() string {
+		err = confirmer.AskAtTerminal(ctx, t.key, func() string {
 			return fmt.Sprintf("signing, and undoing this change, will need the approval of %d of these people: %s",
 				req.Required.Value, cli.Cell([]string(req.Approvers)))
 		})

@@ -180,7 +180,7 @@ A login must pass all of the role's rules. To test them, use
 			old, err := s.read(ctx, name)
 			m.completeRole(req, old, err)
 		}
-		return confirm.Ask(ctx, name, func() string {
+		return confirm.AskAtTerminal(ctx, name, func() string {
 			old, _ := s.read(ctx, name) // a role that is new or cannot be read has no bindings
 			return droppedBindings(old, *req)
 		})

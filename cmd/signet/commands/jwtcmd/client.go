@@ -70,7 +70,8 @@ the risk that anyone who steals its tokens can use them.`,
 				"add --dpop to bind the tokens to the client's key, "+
 					"or accept the risk with --allow-unbound-tokens")
 		}
-		if err := confirm.Ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
+		effect := func() string { return clientEffect(ctx, j, args[0], args[1], req) }
+		if err := confirm.AskAtTerminal(ctx, args[1], effect); err != nil {
 			return err
 		}
 		out, err := j.WriteClient(ctx, args[0], args[1], req)

@@ -96,7 +96,8 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 		if req.Claims, err = claims.claimsJSON(c); err != nil {
 			return err
 		}
-		if err = confirm.Ask(ctx, req.ClientID, func() string { return loginEffect(ctx, j, args[0], args[1], req) }); err != nil {
+		effect := func() string { return loginEffect(ctx, j, args[0], args[1], req) }
+		if err = confirm.AskAtTerminal(ctx, req.ClientID, effect); err != nil {
 			return err
 		}
 		out, err := j.Grant(ctx, args[0], args[1], req)

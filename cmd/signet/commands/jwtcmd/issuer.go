@@ -196,7 +196,7 @@ terminal, and prints a warning otherwise.`,
 		// name would otherwise try to create a new issuer.
 		old, err := j.ReadIssuer(ctx, name)
 		if period := req.Rotation.Period.Value; err == nil && period != 0 && period != old.Rotation.Period.Value {
-			err = confirm.Ask(ctx, name, func() string { return rotationEffect("automatic rotation", old) })
+			err = confirm.AskAtTerminal(ctx, name, func() string { return rotationEffect("automatic rotation", old) })
 		}
 		if err != nil {
 			return wire.IssuerData{}, err

@@ -90,7 +90,7 @@ To cancel a pending rotation, run "signet issuer cancel-rotation NAME".`,
 			}, err
 		})
 		if err == nil && req.Import == nil {
-			err = confirm.Ask(ctx, issuer, func() string {
+			err = confirm.AskAtTerminal(ctx, issuer, func() string {
 				old, _ := j.ReadIssuer(ctx, issuer)
 				if old.Outbound || slices.ContainsFunc(old.Versions, isPending) {
 					return "" // no key is retired, or the server refuses a second rotation

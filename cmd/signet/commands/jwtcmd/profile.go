@@ -55,7 +55,7 @@ profiles of an outbound issuer, whose token format is defined by a third party.`
 		if err != nil {
 			return err
 		}
-		if err := confirm.Ask(ctx, args[1], func() string {
+		if err := confirm.AskAtTerminal(ctx, args[1], func() string {
 			next := p
 			if issuer, _ := j.ReadIssuer(ctx, args[0]); issuer.Outbound && p.Typ.Value == "" {
 				next.Typ = wire.StringOf(profile.OutboundType) // as the server will

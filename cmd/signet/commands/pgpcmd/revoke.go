@@ -27,7 +27,7 @@ as compromised with "signet key state".`,
 		if err != nil || number < 1 {
 			return cli.Usage(cmd, "VERSION must be the number of a key version")
 		}
-		if err := confirm.Ask(ctx, k.Name, func() string {
+		if err := confirm.AskAtTerminal(ctx, k.Name, func() string {
 			return fmt.Sprintf("this permanently invalidates all OpenPGP signatures of version %d of %q", number, k.Name)
 		}); err != nil {
 			return err
