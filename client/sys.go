@@ -91,7 +91,8 @@ func (s Sys) VerifyShare(ctx context.Context, share Secret) (wire.VerifyShareDat
 	})
 }
 
-// Seal drops the keys from the server's memory.
+// Seal seals the node at the first configured address, and never another one. It works during an outage, provided that
+// the client already has a token which that node knows.
 func (s Sys) Seal(ctx context.Context) error {
 	return s.c.run(ctx, call{method: http.MethodPut, path: "sys/seal", pinned: true, mutates: true, unkeyed: true})
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 // A node takes a raft snapshot at shutdown if it has applied at least stopSnapshotThreshold entries
@@ -33,19 +33,14 @@ func (s *Service) snapshotAtStop() {
 
 // Seal wipes the key buffers and stops serving. Requests in flight either complete or have
 // their results withheld. The caller needs the update and sudo capabilities on sys/seal.
+// The node needs neither a lease nor a working disk.
 // Copies of the keys remain until ClearMemory has replaced the process.
 func (s *Service) Seal(c *node.Call) error {
-	a, err := s.node.Admit(c, node.Operation{Name: "sys/seal", Need: policy.Update | policy.Sudo, DeferAudit: true})
+	a, err := s.node.AdmitSeal(c)
 	if err != nil {
 		return err
 	}
-	if s.node.BeforeSeal != nil {
-		s.node.BeforeSeal()
-	}
-	// A sealed leader cannot write, so transfer leadership first.
-	ctx, cancel := context.WithTimeout(context.Background(), sealWaitTimeout)
-	s.members.StepDown(ctx)
-	cancel()
+	s.prepareToSeal()
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
 	s.KeepSealed()
@@ -54,6 +49,23 @@ func (s *Service) Seal(c *node.Call) error {
 	s.log.Info("node sealed", "remote", c.Remote, "request_id", c.RequestID)
 	return cmp.Or(err, s.node.Record(a, err))
 }
+
+// prepareToSeal does what only an unsealed node can do. The seal goes ahead if a step fails or hangs.
+func (s *Service) prepareToSeal() {
+	if s.node.BeforeSeal != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), beforeSealTimeout)
+		defer cancel()
+		detach.Do(ctx, s.node.BeforeSeal)
+	}
+
+	// A sealed leader cannot write, so transfer leadership first.
+	ctx, cancel := context.WithTimeout(context.Background(), sealWaitTimeout)
+	defer cancel()
+	s.members.StepDown(ctx)
+}
+
+// beforeSealTimeout is how long sealing waits for the last checkpoint, whose own timeout can't interrupt a hung disk.
+const beforeSealTimeout = 3 * time.Second
 
 // sealNow seals the node if it is unsealed. The caller must hold node.Lifecycle.
 func (s *Service) sealNow() error {

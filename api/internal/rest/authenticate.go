@@ -74,7 +74,7 @@ func (rq *Request) Begin() error { return rq.begin(false) }
 func (rq *Request) BeginWithoutAudit() error { return rq.begin(true) }
 
 // begin starts rq.Call once this node is as up to date as the request's headers require. It fails on a node that is
-// sealed or has no lease (invariant 6: no node responds from a state that may be stale).
+// sealed or has no lease (invariant 6: no node responds from a state that may be stale). Only a seal needs no lease.
 func (rq *Request) begin(withoutAudit bool) error {
 	options := rq.consistency
 	options.DeferAudit = withoutAudit

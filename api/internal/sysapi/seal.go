@@ -35,7 +35,8 @@ func SealRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Check one share without using it.", Handler: rest.Handle(verifyShare)},
 		{Methods: "POST PUT", Path: "sys/seal", Operation: "sys/seal",
 			Auth: rest.ByTokenWithoutAudit, Vault: true, Body: rest.NoBody, NodeLocal: true,
-			Summary: "Seal this node. It restarts to clear its memory, or warns that it can't. Needs sudo.",
+			Summary: "Seal this node, even during an outage. It restarts to clear its memory, or warns that it can't. " +
+				"Needs sudo.",
 			Handler: rest.Handle(sealNode)},
 		{Methods: "GET", Path: "sys/key-status", Operation: "sys/key-status", Vault: true,
 			DataAtTopLevel: true,

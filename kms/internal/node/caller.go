@@ -38,7 +38,7 @@ func (n *Node) Identify(c *Call, token string) error {
 	}
 
 	sealed := credential.SealedBatch(c.View.Cluster.TokenKey, token)
-	t, err := n.openToken(c, token, sealed, c.Now())
+	t, err := n.openToken(c, token, sealed, n.tokenTime(c))
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,11 @@ func (n *Node) Identify(c *Call, token string) error {
 	c.sealedBatch = sealed
 	c.setCaller(t, callerWith(c.View, t, c.Remote))
 	if n.mayLackPolicy(c.View, &c.Caller) {
-		return n.recheckCaller(c)
+		err := n.recheckCaller(c)
+		lastStateDecides := c.isSeal() && lacksLease(err)
+		if !lastStateDecides {
+			return err
+		}
 	}
 	if t.Application != "" {
 		return access.CheckApplication(c.View, t.Application)
@@ -113,6 +117,9 @@ func (n *Node) Authenticate(c *Call, token string) error {
 // If the token or secret id has a use limit, Reauthenticate consumes one use per request. Consuming
 // a use is a replicated write, so the errors of a write and *errs.Limited are also possible.
 func (n *Node) Reauthenticate(c *Call) error {
+	if c.isSeal() { // a seal has no body to wait for, and AdmitSeal consumes the use
+		return nil
+	}
 	if c.Token == nil { // the call is unauthenticated, or is the node's own background work
 		return c.useErr
 	}

@@ -78,7 +78,13 @@ func (c *Call) reportsMissing(err error) bool {
 // BeginAt is like Begin, but first waits briefly for the state to be as recent as opts
 // requires. Besides Begin's errors, it returns errs.NoLease if the node stays behind or the leader
 // does not respond, and errs.IndexUnknown if opts.Index is beyond the leader's raft log.
+//
+// A request to seal the node begins even without a lease; see seal.go.
 func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call, error) {
+	if o.isSeal() {
+		return n.beginSeal(ctx, o, opts)
+	}
+
 	askLeader := opts.Latest && n.Replica.MayBeStale()
 	mustWait := askLeader || opts.Index > n.Replica.StateIndex()
 	if mustWait && n.Replica.View() != nil {

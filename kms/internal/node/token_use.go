@@ -31,13 +31,21 @@ func (n *Node) CountUse(c *Call) error {
 		return err
 	}
 
-	// Do not use the request's context: the outcome must be audited even if the client disconnects.
-	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
-	defer cancel()
-	after, err := n.spendUse(ctx, c)
+	err := n.countUseWithin(c, replica.WriteTimeout)
 	if err != nil {
 		c.refusedToken = c.Token
 		c.clearCaller()
+	}
+	return err
+}
+
+// countUseWithin consumes one use of the call's token. After an error, the call keeps its caller.
+func (n *Node) countUseWithin(c *Call, timeout time.Duration) error {
+	// Do not use the request's context: the outcome must be audited even if the client disconnects.
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	after, err := n.spendUse(ctx, c)
+	if err != nil {
 		return err
 	}
 
