@@ -12,6 +12,7 @@ import { takeOver, useStored } from "./parts/storage.js";
 import { Text } from "./parts/text.js";
 import { PageWarnings } from "./parts/warnings.js";
 import { ApprovalsBadge, ClusterBadge } from "./screens/badges.js";
+import { SealWithoutLogin } from "./screens/cluster/seal.js";
 import { Login } from "./screens/login.js";
 
 // Each module's default export is a component. It gets `params` (the fragment's), `node` (the result of
@@ -91,7 +92,8 @@ function App() {
       <${PageWarnings} session=${session} />
       ${session && leave.error && html`<p class="lead">You are still logged in.</p><${Problem} error=${leave.error} />`}
       ${!name && node.data?.why && html`
-        <${Notice} tone="warn">This node is not ready: <${Text} value=${node.data.why} fold=${1000} /><//>`}
+        <${Notice} tone="warn">This node is not ready: <${Text} value=${node.data.why} fold=${1000} /><//>
+        ${isSecureContext && html`<${SealWithoutLogin} node=${node} />`}`}
       ${!name && wasSealed.current && node.data && !node.data.reason && html`
         <${Notice} tone="good">This node is unsealed and ready.<//>`}
       ${!answered ? html`<p class="muted" aria-busy="true">Loading…</p>`

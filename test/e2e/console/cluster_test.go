@@ -84,6 +84,33 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	p.lacks("No backups are scheduled")
 }
 
+func TestConsoleSealsNodesWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	c := apitest.NewCluster(t, 3)
+	n1, n2 := c.Nodes[0], c.Nodes[1]
+	loggedIn := logIn(t, n1, n1.Root(), "#/cluster")
+	loggedIn.reloadUntil("3 of 3 nodes ready")
+	n2.Stop()
+	c.Nodes[2].Stop()
+
+	loggedIn.reloadUntil("n1 is not ready.")
+	loggedIn.choose(more, "Seal n1…")
+	loggedIn.Click("Seal")
+	loggedIn.Await("Node n1 is sealed")
+
+	// Nobody can log in without a quorum, so the login screen offers the seal.
+	n2.Start()
+	c.Unseal(n2)
+	n1.Stop()
+	loggedOut := open(t, n2, "#/login")
+	loggedOut.reloadUntil("This node is not ready")
+	loggedOut.checkDialog("login-seal", "Seal this node…")
+	loggedOut.Click("Seal this node…")
+	loggedOut.Fill("Token", n2.Root())
+	loggedOut.Click("Seal")
+	loggedOut.Await("Node n2 is sealed")
+}
+
 func TestClusterScreenShowsBackupsAlarmsAndCeremonies(t *testing.T) {
 	t.Parallel()
 	n := apitest.NewCluster(t, 1).Nodes[0]

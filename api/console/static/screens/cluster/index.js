@@ -1,6 +1,5 @@
 // The Cluster screen: first what needs attention, then the facts.
-import { ActionDialog, Command, Guide } from "../../parts/actions.js";
-import { post } from "../../parts/api.js";
+import { Command, Guide } from "../../parts/actions.js";
 import { Button, CopyButton, Tag } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useRef, useState } from "../../parts/html.js";
@@ -11,9 +10,9 @@ import { count, listOf } from "../../parts/text.js";
 import { Logs } from "../audit/logs.js";
 import { useCheckup } from "./checkup.js";
 import { guides } from "./guides.js";
-import { atThisNode } from "./load.js";
 import { NOTE } from "./needs.js";
 import { Backups, Balancer, Nodes } from "./panels.js";
+import { SealDialog } from "./seal.js";
 import { tolerance } from "./state.js";
 
 const urgencies = [["bad", "Now"], ["warn", "Soon"], ["", "Note"]];
@@ -86,12 +85,6 @@ export default function Cluster({ node }) {
         servers=${servers ?? [{ node_id: id, reachable: !node.error, serving: serves, leader: !health.standby }]} />
     </div>
     ${dialog === "seal" ? html`
-      <${ActionDialog} title="Seal ${id}" confirm="Seal" danger command=${atThisNode("operator seal")}
-        act=${() => post("sys/seal")} onDone=${node.reload} onClose=${close}>
-        <p>
-          It drops its keys and rejects requests until ${seal.data?.t ?? "enough"} shares are entered.
-          ${" "}Behind a load balancer, this request may reach another node.
-        </p>
-      <//>` : dialog && html`
+      <${SealDialog} node=${node} threshold=${seal.data?.t} onClose=${close} />` : dialog && html`
       <${Guide} title=${dialog} steps=${guides[dialog]} onClose=${close} />`}`;
 }
