@@ -25,6 +25,9 @@ type (
 	Proxies    = rest.Proxies
 )
 
+// RestartingNode responds for a sealed node while it restarts.
+type RestartingNode = sysapi.RestartingNode
+
 // WithConnection returns the context for the requests of c.
 func WithConnection(ctx context.Context, c *Connection) context.Context {
 	return rest.WithConnection(ctx, c)

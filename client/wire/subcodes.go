@@ -18,6 +18,8 @@ const (
 	SubcodeJoining Subcode = "joining"
 	// SubcodeNoCluster is like SubcodeJoining, for a node that has no join token and has found no initialized peer.
 	SubcodeNoCluster Subcode = "no_cluster"
+	// SubcodeRestarting means that the node is sealed, and that its restart after the seal is failing or slow.
+	SubcodeRestarting Subcode = "restarting"
 )
 
 // Subcodes of warnings, which are in [Envelope.WarningSubcodes].

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"strings"
 	"syscall"
 	"time"
 
@@ -32,8 +33,16 @@ func catchSignals(hangups chan<- os.Signal) {
 // signalDelay is how long a signal that was already caught gets to cancel a context.
 const signalDelay = 10 * time.Millisecond
 
+// diskPollInterval is how often replace checks whether a hung disk has returned.
+const diskPollInterval = 20 * time.Millisecond
+
 // replace executes the next process once the node is closed. It returns nil instead if the node was told to stop.
 func (p *process) replace(ctx context.Context, next *handover) error {
+	// An exec ends all other threads and then waits for them, so with a hung disk, nothing could respond meanwhile.
+	for waitsForDisk() && ctx.Err() == nil {
+		clock.Sleep(ctx, diskPollInterval)
+	}
+	p.standIn.stop()
 	p.options.Log.Flush()
 
 	// The exec would discard a caught signal, so from here on these two end the process directly. SIGHUP stays ignored
@@ -49,6 +58,18 @@ func (p *process) replace(ctx context.Context, next *handover) error {
 
 	next.Hangup = len(p.hangups) > 0
 	return next.exec()
+}
+
+// startStandIn replaces the stand-in with one that reports why if the restart's next step is slow.
+func (p *process) startStandIn(h *handover, why string) {
+	p.standIn.stop()
+	p.standIn = newStandIn(h, p.logger, why)
+}
+
+// firstLine leaves out the further mistakes that an error in the configuration may list.
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
 }
 
 // finishRestart releases the handover once the node is listening again.

@@ -4,7 +4,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -14,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/api"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
@@ -27,7 +27,7 @@ const (
 	clientGrace = 200 * time.Millisecond
 	// restartDrainTimeout limits how long a slow client can keep the secrets in memory.
 	restartDrainTimeout = 5 * time.Second
-	// restartCloseTimeout limits how long a hung disk can do so.
+	// restartCloseTimeout limits how long a service that doesn't close can do so.
 	restartCloseTimeout = 30 * time.Second
 	// restartRetryInterval is the time between attempts to start after a seal.
 	restartRetryInterval = 2 * time.Second
@@ -38,22 +38,26 @@ const (
 // A restarter passes an operator's seal from the request's goroutine to the one that runs the node.
 // "Restarting after a seal" in cmd/signet/DESIGN.md explains the steps.
 type restarter struct {
-	cfg     *config.Config
-	logger  hclog.Logger
-	service *kms.Service
-	socket  *net.TCPListener
+	cfg       *config.Config
+	logger    hclog.Logger
+	service   *kms.Service
+	socket    *net.TCPListener
+	buildDate string
+	diskTests detach.Limit
 
 	requested chan *handover
 	released  chan struct{} // closed once the response to the seal may be sent
 }
 
 // newRestarter makes service request a restart after a seal, unless the node is a development node.
-func newRestarter(cfg *config.Config, logger hclog.Logger, service *kms.Service, socket *net.TCPListener) *restarter {
+func (p *process) newRestarter(cfg *config.Config, service *kms.Service, socket *net.TCPListener) *restarter {
 	r := &restarter{
 		cfg:       cfg,
-		logger:    logger,
+		logger:    p.logger,
 		service:   service,
 		socket:    socket,
+		buildDate: p.options.BuildDate,
+		diskTests: detach.NewLimit(1),
 		requested: make(chan *handover),
 		released:  make(chan struct{}),
 	}
@@ -66,18 +70,15 @@ func newRestarter(cfg *config.Config, logger hclog.Logger, service *kms.Service,
 // request begins the restart, and returns once new requests can reach only the next process. After an error, the
 // node keeps running as before.
 func (r *restarter) request() error {
-	for _, stall := range r.service.Sys.Health().Stalls {
-		// The kernel can't replace a process while one of its threads is waiting for a hung volume.
-		if stall.Cause != logStall {
-			return errors.New(stall.Message)
-		}
+	if err := r.checkDisks(); err != nil {
+		return err
 	}
 
 	running, err := r.cfg.Running(r.logger)
 	if err != nil {
 		return err
 	}
-	next := &handover{Config: running}
+	next := &handover{Config: running, Status: r.status()}
 
 	ctx, cancel := context.WithTimeout(context.Background(), rehearsalTimeout)
 	defer cancel()
@@ -98,6 +99,27 @@ func (r *restarter) request() error {
 		_ = next.socket.Close()
 	}
 	return nil
+}
+
+// status returns what a stand-in reports about the node.
+func (r *restarter) status() api.RestartingNode {
+	seal := r.service.Sealing.SealStatus()
+	return api.RestartingNode{
+		NodeID: r.service.Sys.Health().NodeID,
+		Seal: wire.SealStatus{
+			Type:         seal.Type,
+			Initialized:  true,
+			Sealed:       true,
+			T:            seal.Threshold,
+			N:            seal.Shares,
+			Version:      seal.Version,
+			BuildDate:    r.buildDate,
+			Migration:    seal.Migration,
+			RecoverySeal: seal.Recovery,
+			ClusterID:    seal.ClusterID,
+			StorageType:  "raft",
+		},
+	}
 }
 
 // closeConnections moves all clients to new connections. It delays the response to the seal until idle connections
@@ -144,6 +166,7 @@ func awaitSealRecord(ctx context.Context, service *kms.Service) {
 // A handover is what a sealed node passes to its next process. It contains nothing from behind the barrier.
 type handover struct {
 	Config    config.Running
+	Status    api.RestartingNode
 	Rehearsal bool    // the process must only check that it could start
 	Name      []byte  // the process's name, as ps shows it
 	SocketFD  uintptr // the descriptor of socket

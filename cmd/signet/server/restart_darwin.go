@@ -12,4 +12,6 @@ func receiveHandover() (*handover, error) { return nil, nil }
 
 func (*handover) rehearse(context.Context) error { return errNoRestart }
 
+func waitsForDisk() bool { return false }
+
 func (*handover) exec() error { return errNoRestart }

@@ -98,8 +98,19 @@ func (h *handover) rehearse(ctx context.Context) error {
 	case len(output) == 0:
 		return fmt.Errorf("can't run the signet program: %w", err)
 	}
-	reason, _, _ := strings.Cut(string(output), "\n")
-	return errors.New(strings.TrimPrefix(reason, "signet: "))
+	return errors.New(strings.TrimPrefix(firstLine(string(output)), "signet: "))
+}
+
+// waitsForDisk reports whether one of this process's threads is in an uninterruptible sleep.
+func waitsForDisk() bool {
+	threads, _ := filepath.Glob("/proc/self/task/*/status")
+	for _, file := range threads {
+		status, _ := os.ReadFile(file) // the thread may have ended
+		if bytes.Contains(status, []byte("\nState:\tD")) {
+			return true
+		}
+	}
+	return false
 }
 
 // exec replaces this process, and with it all of its memory. It returns only if it fails.

@@ -60,6 +60,11 @@ func Run(ctx context.Context, o Options) (err error) {
 		return p.inherited.Config.Check()
 	}
 
+	defer func() { p.standIn.stop() }()
+	if p.inherited != nil {
+		p.startStandIn(p.inherited, slowStart)
+	}
+
 	for lastFailure := ""; ; {
 		next, err := p.runNode(ctx)
 		switch {
@@ -68,6 +73,7 @@ func Run(ctx context.Context, o Options) (err error) {
 			if err != nil {
 				p.logger.Error("secrets may remain in memory, because the sealed node can't restart", "error", err)
 				p.inherited = next
+				p.startStandIn(next, slowStop)
 				continue
 			}
 		case err != nil && p.inherited != nil && ctx.Err() == nil:
@@ -76,6 +82,7 @@ func Run(ctx context.Context, o Options) (err error) {
 				lastFailure = err.Error()
 				p.logger.Error("can't start again after the seal, retrying", "error", err)
 			}
+			p.standIn.report(failedStart + firstLine(err.Error()))
 			clock.Sleep(ctx, restartRetryInterval)
 			continue
 		case err != nil:
@@ -94,6 +101,7 @@ type process struct {
 	logged    sync.Once // logs the start, which may take several attempts
 	hangups   chan os.Signal
 	inherited *handover // set while the node is starting again after a seal
+	standIn   *standIn  // the latest one, or nil before the first seal
 }
 
 // runNode loads the configuration and certificate, hardens the process, opens the service, listens, serves, and
@@ -145,13 +153,17 @@ func (p *process) runNode(ctx context.Context) (next *handover, err error) {
 		return nil, err
 	}
 
+	p.standIn.stop()
 	socket, err := openPort(cfg, p.inherited)
 	if err != nil {
+		if afterSeal {
+			p.startStandIn(p.inherited, slowStart)
+		}
 		return nil, err
 	}
 	var refused atomic.Uint64
 	listener, url := listen(cfg, socket, &refused)
-	restart := newRestarter(cfg, logger, service, socket)
+	restart := p.newRestarter(cfg, service, socket)
 
 	handling := cfg.API()
 	handling.Service, handling.Logger, handling.BuildDate = service, logger, o.BuildDate
@@ -183,7 +195,12 @@ func (p *process) runNode(ctx context.Context) (next *handover, err error) {
 	go retryJoin(joining, cfg.RetryJoins(), service, logger)
 	defer startAutoUnseal(ctx, cfg, logger, service)()
 	defer reloadOnHangup(p.hangups, cfg, logger, service)()
-	return waitAndStop(ctx, logger, service, server, web, served, restart)
+
+	next, err = waitAndStop(ctx, logger, service, server, web, served, restart)
+	if next != nil {
+		p.startStandIn(next, slowStop)
+	}
+	return next, err
 }
 
 func closeService(logger hclog.Logger, service *kms.Service) {

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/api"
@@ -73,6 +74,59 @@ func TestHandshakeAsksForCertificatesOnlyIfTold(t *testing.T) {
 			}
 		}
 		noErrors(t, l.Close())
+	}
+}
+
+// A stand-in gets its settings through the handover, and must let in the same clients as the node.
+func TestStandInKeepsTheListenersRules(t *testing.T) {
+	t.Parallel()
+	node := testca.WriteSelfSigned(t, -time.Hour, time.Hour)
+	known := testca.WriteSelfSigned(t, -time.Hour, time.Hour)
+	unknown := testca.WriteSelfSigned(t, -time.Hour, time.Hour)
+
+	dir := t.TempDir()
+	file := filepath.Join(dir, "signet.hcl")
+	rules := fmt.Sprintf("{\ntls_require_and_verify_client_cert = true\ntls_client_ca_file = %q\n", known.CertFile)
+	text := strings.Replace(node.Listener(), "{\n", rules, 1)
+	noErrors(t, os.WriteFile(file, fmt.Appendf(nil, "%sdata_dir = %q", text, dir), 0o600))
+	cfg, err := config.Load(file)
+	noErrors(t, err)
+	noErrors(t, cfg.Prepare())
+
+	logger := hclog.NewNullLogger()
+	running, err := cfg.Running(logger)
+	noErrors(t, err)
+	encoded, err := json.Marshal(handover{Config: running})
+	noErrors(t, err)
+	var h handover
+	noErrors(t, json.Unmarshal(encoded, &h), os.Remove(known.CertFile))
+
+	socket, err := openPort(cfg, nil)
+	noErrors(t, err)
+	h.socket, err = socket.File()
+	noErrors(t, err, socket.Close())
+	defer h.socket.Close()
+
+	s := newStandIn(&h, logger, slowStart)
+	defer s.stop()
+	s.report("the cause")
+
+	probe := func(certs ...tls.Certificate) error {
+		transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: certs}}
+		response, err := (&http.Client{Transport: transport}).Get("https://" + socket.Addr().String())
+		if err != nil {
+			return err
+		}
+		return response.Body.Close()
+	}
+	if err := probe(*known.TLS); err != nil {
+		t.Errorf("a known client got no response: %v", err)
+	}
+	if probe(*unknown.TLS) == nil {
+		t.Error("an unknown client got a response")
+	}
+	if probe() == nil {
+		t.Error("a client without a certificate got a response")
 	}
 }
 

@@ -146,13 +146,44 @@ func TestSealWarnsIfTheNodeCannotRestart(t *testing.T) {
 func TestSealSurvivesAFailedStart(t *testing.T) {
 	t.Parallel()
 	_, wrap, unwrap := fixture.FakeHSM(t)
-	n := apitest.New(t, apitest.SealedBy(fixture.ExecSeal([]string{wrap, "to wrap"}, []string{unwrap})))
+	block := fixture.ExecSeal([]string{wrap, "to wrap"}, []string{unwrap})
+	n := apitest.New(t, apitest.SealedBy(block), apitest.TLS(fixture.Certificate(t)))
 
 	holdRestart(t, n, func() { apitest.NoError(t, os.Chmod(unwrap, 0o600)) })
 	poll.Eventually(t, "the start fails", func() bool { return strings.Contains(n.Log(), "can't start again") })
 
+	awaitUnsealError(t, n, "not an executable")
+	apitest.WantStatus(t, n.Get("sys/seal-status", ""), http.StatusOK)
+	apitest.WantError(t, n.Get("sys/key-status", n.Root()), http.StatusServiceUnavailable, "sealed")
+
 	apitest.NoError(t, os.Chmod(unwrap, 0o700))
 	awaitUnsealError(t, n, "an operator sealed this node")
+	n.Unseal()
+}
+
+// The running node and the rehearsal don't notice this damage.
+func TestCLINamesTheCauseOfAFailedStart(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	repair := damageEnd(t, n.AuditLog())
+
+	const cause = "can't start again after the seal"
+	if output := runAsRoot(t, n, "operator", "seal"); !strings.Contains(output, cause) {
+		t.Errorf("the seal doesn't warn of the failed start: %s", output)
+	}
+
+	status := exec.CommandContext(t.Context(), apitest.Binary(t), "status")
+	status.Env = []string{"SIGNET_ADDR=" + n.URL(), "HOME=" + t.TempDir()}
+	output, _ := status.CombinedOutput()
+	if !strings.Contains(string(output), cause) {
+		t.Errorf("the status lacks the cause: %s", output)
+	}
+	if code := status.ProcessState.ExitCode(); code != 3 {
+		t.Errorf("the status exits with %d, want the 3 of a sealed node", code)
+	}
+
+	repair()
+	awaitRestarted(t, n)
 	n.Unseal()
 }
 
@@ -203,6 +234,24 @@ func TestSealKeepsTheQuorumWithOneNodeDown(t *testing.T) {
 			return pair.sealed.Get("transit/keys/"+pair.other.ID(), leader.Root()).Status == http.StatusOK
 		})
 	}
+}
+
+// damageEnd overwrites some bytes in the file's last line.
+func damageEnd(t *testing.T, name string) (repair func()) {
+	t.Helper()
+	content, err := os.ReadFile(name)
+	apitest.NoError(t, err)
+
+	offset := len(content) - 60
+	overwrite := func(with []byte) {
+		file, err := os.OpenFile(name, os.O_WRONLY, 0)
+		apitest.NoError(t, err)
+		_, err = file.WriteAt(with, int64(offset))
+		apitest.NoError(t, err, file.Close())
+	}
+
+	overwrite(make([]byte, 20))
+	return func() { overwrite(content[offset : offset+20]) }
 }
 
 // holdRestart seals the node, and calls meanwhile while an unfinished request delays the restart. That request then

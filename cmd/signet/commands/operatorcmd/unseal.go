@@ -169,6 +169,10 @@ func newSealCommand(c *cli.Env) *cobra.Command {
 until you unseal it. The other nodes of the cluster keep handling requests until
 you seal each of them.
 
+You can also seal a node that has lost its quorum, or has a hung disk or a wrong
+clock. Use a token from before the outage, because the node checks it against
+its last state.
+
 On Linux, the node then restarts in place to remove keys, shares, and tokens
 from its memory. It stays sealed, even with auto-unseal. If it can't restart,
 the command prints a warning, and those secrets may remain until you restart the
@@ -186,13 +190,22 @@ tokens that clients keep sending to it. See docs/threat-model.md#keys-in-memory.
 			return err
 		}
 
-		// Only the new process can respond, so a script that seals each node in turn restarts one at a time.
-		if _, err := cl.Sys().SealStatus(ctx); err != nil {
-			c.Note("warning: the node is sealed, but hasn't responded since; check its server log: " +
-				cli.Printable(err.Error()))
-		}
+		awaitRestart(ctx, c, cl)
 		return c.Print(map[string]bool{"sealed": true}, cli.Line("sealed"+targetSuffix()+otherNodesNote(c)))
 	})
+}
+
+// awaitRestart waits for a sealed node's next response, and warns unless that comes from the restarted node. A script
+// that seals each node in turn therefore restarts one at a time.
+func awaitRestart(ctx context.Context, c *cli.Env, cl *client.Client) {
+	health, err := cl.Sys().Health(ctx)
+	switch {
+	case err != nil:
+		c.Note("warning: the node is sealed, but hasn't responded since, so secrets may remain in its memory; " +
+			"check its server log: " + cli.Printable(err.Error()))
+	case health.Subcode == wire.SubcodeRestarting:
+		c.Note("warning: " + cli.Printable(health.Why))
+	}
 }
 
 // targetSuffix returns ": ADDRESS", a message suffix that tells the user which node received the

@@ -36,13 +36,14 @@ type clientsConfig struct {
 	proxies  api.Proxies
 	peers    ProxyPeers
 	cas      *x509.CertPool // nil until loadCAs has read CAFile
+	caPEM    []byte         // the certificates in cas
 	warnings []error
 }
 
 // ProxyPeers is what the listener knows of proxies. The zero value knows none.
 type ProxyPeers struct {
-	Forwarding api.Networks // name the client of each request in X-Forwarded-For
-	Protocol   api.Networks // name the client of each connection in a PROXY header
+	Forwarding api.Networks `json:",omitzero"` // name the client of each request in X-Forwarded-For
+	Protocol   api.Networks `json:",omitzero"` // name the client of each connection in a PROXY header
 	DenyOthers bool         // close connections from outside Protocol
 }
 
@@ -73,6 +74,7 @@ func (c *clientsConfig) loadCAs() error {
 	if c.cas = x509.NewCertPool(); !c.cas.AppendCertsFromPEM(pem) {
 		return fieldErrorf("tls_client_ca_file", "%s contains no certificate in PEM format", c.CAFile)
 	}
+	c.caPEM = pem
 	return nil
 }
 

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"crypto/x509"
 	"encoding/hex"
 	"fmt"
 
@@ -20,11 +21,27 @@ type Running struct {
 	Text        wire.Secret // the content of File when the node started, in hex
 	LogLevel    string
 	Certificate *certificate.Saved // nil without TLS
+	Listener    RunningListener
+}
+
+// RunningListener has the settings that decide who can connect to the API port. They are in [Running.Text] too, but
+// loading that reads other files, which can fail or hang.
+type RunningListener struct {
+	MaxConnections int
+	MaxPerSource   int
+	Proxies        ProxyPeers
+	ClientCAs      []byte // PEM; empty unless clients need a certificate
 }
 
 // Running returns the configuration with the changes that reloads have made to logger and to the certificate.
 func (c *Config) Running(logger hclog.Logger) (r Running, err error) {
 	r = Running{File: c.file, Text: wire.SecretOf(hex.EncodeToString(c.text)), LogLevel: logger.GetLevel().String()}
+	r.Listener = RunningListener{
+		MaxConnections: c.Listener.MaxConnections,
+		MaxPerSource:   c.Listener.MaxPerSource,
+		Proxies:        c.Listener.Proxies(),
+		ClientCAs:      c.Listener.Clients.caPEM,
+	}
 	if c.Certificate != nil {
 		r.Certificate, err = c.Certificate.Save()
 	}
@@ -47,6 +64,27 @@ func (r Running) Load() (c *Config, err error) {
 	if r.Certificate != nil {
 		c.Certificate, err = r.Certificate.Load()
 	}
+	return c, err
+}
+
+// ListenerOnly returns a configuration that has only the connection limits, the proxies, and TLS. It reads no file.
+func (r Running) ListenerOnly() (c *Config, err error) {
+	c = &Config{}
+	c.Listener.MaxConnections = r.Listener.MaxConnections
+	c.Listener.MaxPerSource = r.Listener.MaxPerSource
+	c.Listener.Clients.peers = r.Listener.Proxies
+
+	if r.Certificate == nil {
+		c.Listener.TLSDisable = true
+		return c, nil
+	}
+
+	if len(r.Listener.ClientCAs) > 0 {
+		c.Listener.Clients.RequireCert = true
+		c.Listener.Clients.cas = x509.NewCertPool()
+		c.Listener.Clients.cas.AppendCertsFromPEM(r.Listener.ClientCAs)
+	}
+	c.Certificate, err = r.Certificate.Load()
 	return c, err
 }
 
