@@ -129,7 +129,8 @@ func warnOfLostQuorum(c *cli.Env, nodes ...status) {
 			return
 		}
 		removed := s.Health.Subcode == wire.SubcodeRemoved
-		if s.Health.Initialized && !removed {
+		restarting := s.Health.Subcode == wire.SubcodeRestarting
+		if s.Health.Initialized && !removed && !restarting {
 			anyMember = true
 		}
 	}

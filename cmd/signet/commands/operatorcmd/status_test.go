@@ -22,6 +22,7 @@ func TestStatusExplainsALostQuorum(t *testing.T) {
 		"sealed":          {[]status{{Health: wire.Health{Initialized: true, Reason: wire.Sealed}}}, true},
 		"not initialized": {[]status{{}}, false},
 		"removed":         {[]status{{Health: wire.Health{Initialized: true, Subcode: wire.SubcodeRemoved}}}, false},
+		"restarting":      {[]status{{Health: wire.Health{Initialized: true, Subcode: wire.SubcodeRestarting}}}, false},
 		"another leads":   {[]status{leaderless, {Leader: wire.Leader{IsSelf: true}}}, false},
 		"another follows": {[]status{leaderless, {Leader: wire.Leader{LeaderAddress: "https://n1"}}}, false},
 	} {
