@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/seal/detach"
 )
 
 const (
@@ -22,6 +24,8 @@ const (
 	standInDelay = 10 * time.Second
 	// standInTimeout limits each request to a stand-in.
 	standInTimeout = 10 * time.Second
+	// standInDrainTimeout limits how long a stand-in's last clients can delay the restart.
+	standInDrainTimeout = 2 * time.Second
 )
 
 // The causes that a stand-in reports.
@@ -99,6 +103,7 @@ func (s *standIn) serve(ctx context.Context, h *handover) error {
 	})
 	web.SetKeepAlivesEnabled(false) // so that a client's next request reaches the node once it has started
 	defer func() { _ = web.Close() }()
+	connections := countConnections(web)
 
 	stopAccepting := context.AfterFunc(ctx, func() { _ = socket.Close() })
 	defer stopAccepting()
@@ -107,6 +112,26 @@ func (s *standIn) serve(ctx context.Context, h *handover) error {
 	if ctx.Err() == nil {
 		return err
 	}
-	time.Sleep(clientGrace) // the connections that were accepted last still get their responses
+
+	// Unlike web.Shutdown, this also responds on a connection whose request hasn't arrived yet.
+	draining, cancel := context.WithTimeout(context.Background(), standInDrainTimeout)
+	defer cancel()
+	detach.Do(draining, connections.Wait)
 	return nil
+}
+
+// countConnections returns a group that counts the open connections of web, which must come from trackConnections.
+func countConnections(web *http.Server) *sync.WaitGroup {
+	open := new(sync.WaitGroup)
+	track := web.ConnState
+	web.ConnState = func(conn net.Conn, state http.ConnState) {
+		track(conn, state)
+		switch state {
+		case http.StateNew:
+			open.Add(1)
+		case http.StateClosed:
+			open.Done()
+		}
+	}
+	return open
 }
