@@ -13,7 +13,9 @@ import { serverAddress } from "../../parts/route.js";
  */
 export function SealDialog({ node, threshold, askForToken, onClose }) {
   const [token, setToken] = useState("");
-  const seal = () => request("POST", "sys/seal", { token: askForToken ? token.trim() : undefined });
+  /** @type {object} */
+  const options = askForToken ? { token: token.trim() } : {};
+  const seal = () => request("POST", "sys/seal", options);
   return html`
     <${ActionDialog} title="Seal ${node.data?.node_id ?? "this node"}" confirm="Seal" danger
       command="${command`SIGNET_ADDR=${serverAddress()}`} signet operator seal"
