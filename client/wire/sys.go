@@ -64,8 +64,10 @@ type SealStatus struct {
 	// The numbers of the shares that `progress` counts, in the order of their arrival. It is absent if there are none.
 	//
 	// The pointer keeps SealStatus comparable.
-	Given   *[]int `json:"given,omitzero"`
-	Waiting string `json:"waiting,omitzero"` // Why auto-unseal hasn't succeeded yet, or a notice that the node missed a rekey.
+	Given *[]int `json:"given,omitzero"`
+	// Why auto-unseal hasn't succeeded yet, why the restart after a seal is delayed, or a notice that the node missed
+	// a rekey.
+	Waiting string `json:"waiting,omitzero"`
 	// The remaining lifetime of the transit seal's token, in seconds. With several seals, it is the shortest one. It is
 	// 0 if a token has expired, and absent if no expiry is known.
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
@@ -118,8 +120,9 @@ type Health struct {
 	Why          string `json:"why,omitzero"`           // An explanation of `reason`.
 	FeatureLevel uint64 `json:"feature_level,omitzero"` // The cluster's feature level. It is absent while the node is sealed.
 	// A more specific code for some values of `reason`: `wrong_clock` if the leader rejects writes because of its
-	// clock, `removed` if the node is no longer part of the cluster, `joining` while it waits to join a cluster, or
-	// `no_cluster` if it also has no join token and has found no initialized peer.
+	// clock, `removed` if the node is no longer part of the cluster, `joining` while it waits to join a cluster,
+	// `no_cluster` if it also has no join token and has found no initialized peer, or `restarting` if its restart
+	// after a seal is failing or slow.
 	Subcode Subcode `json:"subcode,omitzero"`
 	// The percentage of the node's older audit records that haven't been added to its hash tree yet, rounded up. It is
 	// absent once all are added, and while the node is sealed.
