@@ -14,6 +14,6 @@
 // rejected when the directory is opened and never reaches the state machine.
 //
 // Start with Machine and Options, then Open in store.go and Enqueue in proposal.go. For clusters
-// read memberlist.go, port.go and leases.go. Package lease has the lease protocol, internal/logfile has
-// the log's file format and integrity checks, and DESIGN.md explains the decisions.
+// read memberlist.go, port.go, leases.go and clocks.go. Package lease has the lease protocol,
+// internal/logfile has the log's file format and integrity checks, and DESIGN.md explains the decisions.
 package raftstore

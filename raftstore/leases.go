@@ -43,9 +43,11 @@ type Leases struct {
 
 	leaderIndex atomic.Uint64          // the leader's state index as of the last renewal
 	resumeIndex atomic.Uint64          // the same, as of the renewal that ended the last time without a lease
-	clockError  atomic.Pointer[string] // the leader's message if it refused a lease because our clock is wrong; otherwise nil
+	clockError  atomic.Pointer[string] // the explanation if the leader withheld a lease because of a clock; otherwise nil
 	lastClock   atomic.Pointer[leaderClock]
 
+	clocks     clocks
+	jumps      jumpGuard
 	trouble    trouble
 	handedOver atomic.Pointer[time.Time] // when HandOver was last called
 }
@@ -108,9 +110,20 @@ var (
 // Errors: ErrNoLease, ErrBehind.
 func (l *Leases) Valid(index uint64) error {
 	if l.sole.Load() && l.store.Leading() {
-		return nil
+		_, err := l.soleTime()
+		return err
 	}
 	return l.cell.Valid(bootTime, index)
+}
+
+// soleTime returns the time of a node that has always been the only member, in Unix nanoseconds. Such a node needs no
+// lease, but acts as if it had none while its clock is suspect. Error: ErrNoLease.
+func (l *Leases) soleTime() (int64, error) {
+	now := l.store.opts.Now()
+	if l.jumpProblem(now) != "" {
+		return 0, ErrNoLease
+	}
+	return now.UnixNano(), nil
 }
 
 // Held reports whether the node has an unexpired serving lease. Unlike Valid, it does not check
@@ -247,12 +260,7 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	} else {
 		err = l.callPeer(ctx, leader, opLease, leaseRequest{request, l.complaint()}, &answer)
 	}
-	refused := (*PeerError)(nil)
-	if errors.As(err, &refused) && refused.Code == codeClock {
-		l.clockError.Store(&refused.Text)
-	} else {
-		l.clockError.Store(nil) // the leader did not object to our clock
-	}
+	l.noteClockRefusal(err)
 	if err != nil {
 		return 0, err
 	}
@@ -268,6 +276,7 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	clock := &leaderClock{answer.Grant.Term, answer.Wall, asked, received}
 	l.compareClock(clock)
 	l.lastClock.Store(clock)
+	l.confirmClock(answer.Wall)
 	if l.cell.Valid(bootTime, ^uint64(0)) != nil {
 		l.resumeIndex.Store(answer.Index)
 	}
@@ -276,8 +285,24 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	return answer.Index, nil
 }
 
-// ClockWrong returns the leader's error message if the most recent lease request was refused
-// because of this node's clock, and "" otherwise.
+// noteClockRefusal records whether a lease request failed because of a clock.
+func (l *Leases) noteClockRefusal(err error) {
+	refused := &PeerError{}
+	_ = errors.As(err, &refused) // any other error leaves the code empty
+
+	switch refused.Code {
+	case codeClock:
+		l.clocks.setRight(time.Time{})
+		l.clockError.Store(new(refused.Text + "; correct its clock"))
+	case codeLeaderClock:
+		l.clockError.Store(&refused.Text)
+	default:
+		l.clockError.Store(nil)
+	}
+}
+
+// ClockWrong returns the cause and the remedy if the most recent lease request was refused because
+// of this node's clock or the leader's, and "" otherwise.
 func (l *Leases) ClockWrong() string {
 	if text := l.clockError.Load(); text != nil {
 		return *text
@@ -319,6 +344,7 @@ func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out 
 		if json.Unmarshal(body, &r) != nil {
 			return nil, true, errBadMessage
 		}
+		l.clocks.note(from, clockReading{time.Unix(0, r.Wall), bootTime()})
 		if g := l.currentLeader(); g != nil {
 			g.hear(from, r.Complaint)
 		}

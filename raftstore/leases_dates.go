@@ -35,7 +35,7 @@ func (c *leaderClock) latest(now lease.Instant) int64 {
 // ErrNoLease.
 func (l *Leases) LeaderTime() (int64, error) {
 	if l.sole.Load() && l.store.Leading() {
-		return l.store.opts.Now().UnixNano(), nil
+		return l.soleTime()
 	}
 	c := l.lastClock.Load()
 	now := bootTime()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -18,13 +17,12 @@ type leaseLeader struct {
 	self   string
 	term   uint64
 
-	mu           sync.Mutex // guards the fields below; lock Leases.mu first if both are needed
-	grantor      lease.Grantor
-	waiters      map[lease.Nonce]chan lease.Grant
-	reports      map[string]*reportRequests // holder → report requests in flight
-	waits        []*barrierWait             // pending revocation barriers, sorted by index
-	offsetsSince lease.Instant              // when collection of clock offsets started
-	complaints   map[string]heardComplaint  // member → its latest complaint
+	mu         sync.Mutex // guards the fields below; lock Leases.mu first if both are needed
+	grantor    lease.Grantor
+	waiters    map[lease.Nonce]chan lease.Grant
+	reports    map[string]*reportRequests // holder → report requests in flight
+	waits      []*barrierWait             // pending revocation barriers, sorted by index
+	complaints map[string]heardComplaint  // member → its latest complaint
 }
 
 // barrierWait is one pending call of Leases.Barrier.
@@ -49,7 +47,7 @@ func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
 	}
 	g := &leaseLeader{
 		leases: l, self: l.store.identity.NodeID, term: term, waiters: map[lease.Nonce]chan lease.Grant{},
-		reports: map[string]*reportRequests{}, offsetsSince: gained, complaints: map[string]heardComplaint{},
+		reports: map[string]*reportRequests{}, complaints: map[string]heardComplaint{},
 		grantor: lease.NewGrantor(lease.Leadership{Self: l.store.identity.NodeID, Term: term, Gained: gained}),
 	}
 	members, _, err := g.members()
@@ -65,9 +63,11 @@ func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
 	l.publish()
 	g.grantor.SetMembers(members)
 	g.grantor.Open(epoch, alone)
+	l.clocks.restart(l.readClock())
 	l.leader = g
 	l.sole.Store(alone && len(members) == 1)
-	if alone { // there has never been another leader, so only this node's clock was used
+	clockUsable := l.jumpProblem(l.store.opts.Now()) == ""
+	if alone && clockUsable { // there has never been another leader, so only this node's clock was used
 		l.lastClock.Store(l.ownClock(term))
 	}
 	l.renewSoon()
@@ -133,24 +133,13 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	index := l.index()
 	answer := make(chan lease.Grant, 1)
 	g.mu.Lock()
-	err := g.grantor.Arrive(from, r, bootTime(), l.store.opts.Now().UnixNano())
-	off := time.Duration(0)
+	err := g.grantor.Arrive(from, r, bootTime())
 	if err == nil {
-		off = g.excessiveOffset(from)
-	}
-	if err == nil && off == 0 {
 		g.waiters[r.Nonce] = answer
 	}
 	g.mu.Unlock()
-	switch {
-	case err != nil:
+	if err != nil {
 		return leaseResponse{}, &PeerError{codeNoLease, err.Error()}
-	case off > 0:
-		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v ahead of the other "+
-			"nodes", off.Round(time.Second))}
-	case off < 0:
-		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v behind the other "+
-			"nodes", -off.Round(time.Second))}
 	}
 	defer func() {
 		g.mu.Lock()
@@ -160,7 +149,12 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	g.beginRound()
 	select {
 	case grant := <-answer:
-		return leaseResponse{grant, index, l.store.opts.Now().UnixNano()}, nil
+		// The echoes that led to the grant have also delivered the clocks of a quorum.
+		now := l.store.opts.Now()
+		if err := l.CompareClocks(now).leaseRefusal(from); err != nil {
+			return leaseResponse{}, err
+		}
+		return leaseResponse{grant, index, now.UnixNano()}, nil
 	case <-ctx.Done():
 		return leaseResponse{}, &PeerError{codeNoLease, "the leader couldn't reach a quorum of voters in time"}
 	}

@@ -69,7 +69,7 @@ func (t *trouble) note(term uint64, err error, began, now time.Time) {
 }
 
 // leaderAtFault reports whether another leader might have granted a renewal that failed with err. That is not so if there is
-// no leader, if the leader is still starting, or if this node's clock is wrong.
+// no leader, if the leader is still starting, or if a clock is wrong.
 func leaderAtFault(err error) bool {
 	u, refusal := (*Unreachable)(nil), (*PeerError)(nil)
 	return errors.As(err, &u) || errors.As(err, &refusal) && refusal.Code == codeNoLease

@@ -60,6 +60,9 @@ type Options struct {
 	// time of an idle node, and a sole voter does not need it to elect itself at once.
 	Dev bool
 
+	// AcceptClockJumps makes a single voter use its wall clock immediately, however far it has jumped.
+	AcceptClockJumps bool
+
 	// Logger receives messages for the operator. The store keeps the logger's name as it is. If
 	// Logger is nil, nothing is logged.
 	Logger hclog.Logger

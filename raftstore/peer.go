@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -125,6 +126,7 @@ func (ps *peers) handle(w http.ResponseWriter, r *http.Request) {
 	default:
 		out, err = (*handler)(ctx, from, op, body)
 	}
+	w.Header().Set(headerClock, strconv.FormatInt(ps.leases.store.opts.Now().UnixNano(), 10))
 	if err != nil {
 		writePeerError(w, err)
 		return
@@ -199,6 +201,9 @@ func (ps *peers) callOnce(ctx context.Context, id, op string, body []byte) ([]by
 		return nil, ps.port.unreachable(id, !sent.IsZero(), err)
 	}
 	defer resp.Body.Close()
+	if wall, ok := clockOfResponse(resp.Header); ok {
+		ps.leases.clocks.note(id, clockReading{wall, bootTime()})
+	}
 	out, err := io.ReadAll(io.LimitReader(resp.Body, MaxMessage+1))
 	switch {
 	case err != nil || len(out) > MaxMessage:

@@ -99,6 +99,7 @@ func Open(o Options, m Machine) (*Store, error) {
 	}
 	s.leader.changed = make(chan struct{})
 	s.leases = &Leases{store: s, wake: make(chan struct{}, 1)}
+	s.leases.jumps.accept(s.leases.readClock())
 	s.fsm = &adapter{machine: m, fail: func(f *Fatal) { s.fail(f) }}
 	if s.dir, err = openDataDir(o.Dir); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -43,12 +44,13 @@ type transferPlan struct {
 // The reason is that a new leader may have compared clocks with only one peer, and so cannot tell
 // whose clock is wrong. Stepping down at once would bounce leadership between the two nodes.
 //
-// If no correct clock is known after roundRobinAfter and some voters are unreachable, the leader
-// offers leadership to each voter in turn, because another node may be able to compare its clock
-// with more peers.
+// If no correct clock is known after roundRobinAfter, the leader offers leadership to each voter in
+// turn, because another node may be able to compare its clock with more peers, or have a steady one.
+// A leader whose own clock is steady stays, because it can grant leases and a successor might not.
 func (s *Service) planTransfer() transferPlan {
 	p := &s.loop
-	preferred, all := s.store.Leases().CorrectClocks()
+	clocks := s.replica.CompareClocks(clock.Now())
+	preferred := clocks.Right
 	if err := s.checkCanLead(); err != nil {
 		return transferPlan{reason: err, preferred: preferred}
 	}
@@ -70,7 +72,7 @@ func (s *Service) planTransfer() transferPlan {
 		s.repeats.Warn(s.log, "this leader rejects writes because its clock seems wrong, and it has found no voter with a "+
 			"correct clock to take over", "why", clockErr)
 	}
-	if all || time.Since(p.wrongClockSince) < roundRobinAfter {
+	if clocks.Steady || time.Since(p.wrongClockSince) < roundRobinAfter {
 		return transferPlan{}
 	}
 	return transferPlan{reason: clockErr, roundRobin: true}

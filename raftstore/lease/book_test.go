@@ -15,7 +15,7 @@ func TestRevocationBarrierEndsWhenAllHoldersReport(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
 	for _, h := range voters {
-		_ = g.Arrive(h, request(1), at(0), 0)
+		_ = g.Arrive(h, request(1), at(0))
 	}
 	if len(granted(t, &g, voters, at(0))) != 3 {
 		t.Fatal("not all were granted")
@@ -81,7 +81,7 @@ func TestBarrierOfALaterLeader(t *testing.T) {
 func TestALateRoundGrantsNothing(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(1)
-	_ = g.Arrive("a", request(1), at(0), 0)
+	_ = g.Arrive("a", request(1), at(0))
 	if grants := granted(t, &g, voters, at(Booking)); len(grants) != 0 {
 		t.Errorf("granted %v when the booking would have ended", grants)
 	}
@@ -93,12 +93,12 @@ func TestLeasesOfRestartingNodeAreBounded(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(1)
 	for i := range maxLives + 1 {
-		_ = g.Arrive("a", Request{Nonce: Nonce{Life(i + 1), 1}}, at(0), 0)
+		_ = g.Arrive("a", Request{Nonce: Nonce{Life(i + 1), 1}}, at(0))
 		if grants := granted(t, &g, voters, at(0)); (len(grants) == 1) != (i < maxLives) {
 			t.Errorf("life %d got %v", i+1, grants)
 		}
 	}
-	_ = g.Arrive("a", Request{Nonce: Nonce{9, 1}}, at(Booking), 0)
+	_ = g.Arrive("a", Request{Nonce: Nonce{9, 1}}, at(Booking))
 	if grants := granted(t, &g, voters, at(Booking)); len(grants) != 1 {
 		t.Error("no lease after the earlier lives expired")
 	}
@@ -130,7 +130,7 @@ func TestGrantorMatchesModel(t *testing.T) {
 			switch rapid.IntRange(0, 4).Draw(t, "step") {
 			case 0, 1:
 				seq++
-				if g.Arrive(who, Request{Nonce{lf, seq}, index, 0}, now, 0) != nil {
+				if g.Arrive(who, Request{Nonce{lf, seq}, index, 0}, now) != nil {
 					break
 				}
 				arrived[who] = now
@@ -168,7 +168,7 @@ func TestGrantorMatchesModel(t *testing.T) {
 			for _, l := range g.booked {
 				leases += len(l.leases)
 			}
-			if len(g.waiting) > 3 || len(g.round.serves) > 3 || len(g.booked) > 3*maxLives || leases > 3*maxLives*maxLeases || len(g.offsets) > 3 {
+			if len(g.waiting) > 3 || len(g.round.serves) > 3 || len(g.booked) > 3*maxLives || leases > 3*maxLives*maxLeases {
 				t.Fatalf("it grows: %+v", g)
 			}
 		}
@@ -183,7 +183,7 @@ func TestMergedBookings(t *testing.T) {
 	for i := range uint64(3 * maxLeases) {
 		g.Raise(20 + i)
 		now := at(time.Duration(i) * time.Millisecond)
-		_ = g.Arrive("a", request(i+1), now, 0)
+		_ = g.Arrive("a", request(i+1), now)
 		if len(granted(t, &g, voters, now)) != 1 {
 			t.Fatal("no grant")
 		}

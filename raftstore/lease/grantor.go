@@ -22,7 +22,6 @@ type Grantor struct {
 	waiting    []arrival
 	round      round
 	booked     []lifeBookings
-	offsets    []offset
 }
 
 // arrival is a lease request that waits for the voters to confirm this node's leadership.
@@ -63,7 +62,6 @@ func (g *Grantor) Open(epoch uint64, alone bool) {
 func (g *Grantor) SetMembers(members []string) {
 	g.members = sorted(members)
 	g.waiting = slices.DeleteFunc(g.waiting, func(a arrival) bool { return !g.member(a.holder) })
-	g.offsets = slices.DeleteFunc(g.offsets, func(o offset) bool { return !g.member(o.node) })
 }
 
 func (g *Grantor) member(id string) bool {
@@ -83,16 +81,14 @@ func (g *Grantor) Term() uint64 { return g.leadership.Term }
 
 // Arrive queues a lease request, replacing any waiting request from the same holder. Take the
 // holder's ID from the peer's certificate, not from the request. Read the clock for the now
-// argument after receiving the request. The wall argument is the leader's wall clock in Unix
-// nanoseconds.
+// argument after receiving the request.
 //
 // Errors: ErrNotMember, ErrDeposed.
-func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) error {
+func (g *Grantor) Arrive(holder string, r Request, now Instant) error {
 	if !g.member(holder) {
 		return ErrNotMember
 	}
 	g.Report(holder, Report{r.Nonce.Life, r.Index})
-	g.noteOffset(holder, r.Wall, now, wall)
 	if g.deposed {
 		return ErrDeposed
 	}

@@ -44,7 +44,7 @@ func TestMajority(t *testing.T) {
 	t.Parallel()
 	for n := 1; n <= 7; n++ {
 		g, voters := leading(n)
-		if err := g.Arrive("a", request(1), at(0), 0); err != nil {
+		if err := g.Arrive("a", request(1), at(0)); err != nil {
 			t.Fatal(err)
 		}
 		r, ok := g.Begin(voters, at(0))
@@ -74,7 +74,7 @@ func TestNothingIsGrantedBeforeOpen(t *testing.T) {
 	t.Parallel()
 	g := NewGrantor(Leadership{"a", 3, at(0)})
 	g.SetMembers([]string{"a"})
-	if err := g.Arrive("a", request(1), at(1), 0); err != nil {
+	if err := g.Arrive("a", request(1), at(1)); err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := g.Begin([]string{"a"}, at(1)); ok {
@@ -89,10 +89,10 @@ func TestNothingIsGrantedBeforeOpen(t *testing.T) {
 func TestRequestsWaitForTheNextRound(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
-	_ = g.Arrive("a", request(1), at(0), 0)
+	_ = g.Arrive("a", request(1), at(0))
 	r, _ := g.Begin(voters, at(0))
-	_ = g.Arrive("b", request(1), at(1), 0)
-	_ = g.Arrive("a", request(2), at(1), 0)
+	_ = g.Arrive("b", request(1), at(1))
+	_ = g.Arrive("a", request(2), at(1))
 	if _, ok := g.Begin(voters, at(2)); ok {
 		t.Error("two rounds run at a time")
 	}
@@ -115,7 +115,7 @@ func TestRequestsWaitForTheNextRound(t *testing.T) {
 func TestGrantorIgnoresInvalidEchoes(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
-	_ = g.Arrive("a", request(1), at(0), 0)
+	_ = g.Arrive("a", request(1), at(0))
 	r, _ := g.Begin(voters, at(0))
 	for _, c := range []struct {
 		voter string
@@ -138,7 +138,7 @@ func TestGrantorIgnoresInvalidEchoes(t *testing.T) {
 	if _, err := g.Echo("b", Echo{r.Nonce, 4}, at(1)); !errors.Is(err, ErrDeposed) {
 		t.Errorf("a later term: %v", err)
 	}
-	if err := g.Arrive("a", request(2), at(2), 0); !errors.Is(err, ErrDeposed) {
+	if err := g.Arrive("a", request(2), at(2)); !errors.Is(err, ErrDeposed) {
 		t.Errorf("a request after the end: %v", err)
 	}
 	if _, ok := g.Begin(voters, at(2)); ok {
@@ -149,7 +149,7 @@ func TestGrantorIgnoresInvalidEchoes(t *testing.T) {
 func TestRoundsAreAbandoned(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
-	_ = g.Arrive("c", request(1), at(0), 0)
+	_ = g.Arrive("c", request(1), at(0))
 	first, _ := g.Begin(voters, at(0))
 	_, _ = g.Echo("a", Echo{first.Nonce, 3}, at(0))
 	second, ok := g.Begin(voters[:2], at(1))
@@ -175,16 +175,16 @@ func TestRoundsAreAbandoned(t *testing.T) {
 func TestNonMembersGetNoLease(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
-	if err := g.Arrive("x", request(1), at(0), 0); !errors.Is(err, ErrNotMember) {
+	if err := g.Arrive("x", request(1), at(0)); !errors.Is(err, ErrNotMember) {
 		t.Errorf("a non-member: %v", err)
 	}
-	_ = g.Arrive("c", request(1), at(0), 0)
+	_ = g.Arrive("c", request(1), at(0))
 	if len(granted(t, &g, voters, at(0))) != 1 {
 		t.Fatal("no grant")
 	}
-	_ = g.Arrive("b", request(1), at(1), 0)
+	_ = g.Arrive("b", request(1), at(1))
 	r, _ := g.Begin(voters, at(1))
-	_ = g.Arrive("c", request(2), at(1), 0)
+	_ = g.Arrive("c", request(2), at(1))
 	g.SetMembers([]string{"a"})
 	if g.Waiting() {
 		t.Error("the request of a node that left waits on")

@@ -58,7 +58,7 @@ func (w *world) arrive(i int, m msg) {
 	n := &w.nodes[i]
 	g := &n.grantor
 	r := Request{Nonce: m.nonce, Index: m.index}
-	if g.Arrive(ids(w.scope.nodes)[m.from], r, n.clock, 0) != nil {
+	if g.Arrive(ids(w.scope.nodes)[m.from], r, n.clock) != nil {
 		return
 	}
 	switch {

@@ -181,7 +181,6 @@ func (w *world) clone() *world {
 func (w *world) normalize() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		n.grantor.offsets = nil
 		n.holder.sent = slices.DeleteFunc(n.holder.sent, func(s sent) bool { return n.clock >= s.at.after(Duration) })
 		if n.leads {
 			n.grantor.Forget(n.clock)

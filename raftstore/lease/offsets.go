@@ -6,42 +6,6 @@ import (
 	"time"
 )
 
-// offsetAge is how long the leader relies on a measurement of another node's clock offset.
-const offsetAge = 5 * time.Second
-
-// offset is how far a node's wall clock was ahead of the leader's when the node last requested a
-// lease. Network delay makes the value an underestimate.
-type offset struct {
-	node string
-	at   Instant
-	by   time.Duration
-}
-
-func (g *Grantor) noteOffset(node string, theirs int64, now Instant, ours int64) {
-	o := offset{node, now, difference(theirs, ours)}
-	if i := slices.IndexFunc(g.offsets, func(o offset) bool { return o.node == node }); i >= 0 {
-		g.offsets[i] = o
-	} else {
-		g.offsets = append(g.offsets, o)
-	}
-}
-
-// Offsets returns how far each voter's wall clock was ahead of the leader's. It covers only voters
-// that requested a lease in the last five seconds. The leader itself may be among them, with an
-// offset near zero.
-func (g *Grantor) Offsets(voters []string, now Instant) []time.Duration {
-	var offsets []time.Duration
-	for _, o := range g.offsets {
-		if now < o.at.after(offsetAge) && slices.Contains(voters, o.node) {
-			offsets = append(offsets, o.by)
-		}
-	}
-	return offsets
-}
-
-// ForgetOffsets discards all offsets. Call it when the leader's clock has been stepped.
-func (g *Grantor) ForgetOffsets() { g.offsets = nil }
-
 // Agree reports whether a majority of the voters have clocks within the given distance of each
 // other. The median of all voters then lies in that majority's range, whatever the other clocks
 // say.

@@ -35,29 +35,6 @@ func TestMedian(t *testing.T) {
 	}
 }
 
-func TestOffsets(t *testing.T) {
-	t.Parallel()
-	g, voters := leading(3)
-	arrive := func(node string, wall int64, now Instant) {
-		_ = g.Arrive(node, Request{Wall: wall}, now, 1000)
-	}
-	arrive("a", 1000, at(0))
-	arrive("b", 400, at(time.Second))
-	arrive("c", math.MinInt64, at(time.Second))
-	arrive("b", 1500, at(2*time.Second))
-	arrive("x", 9999, at(2*time.Second))
-	if got := g.Offsets(voters, at(2*time.Second)); !slices.Equal(got, []time.Duration{0, 500, math.MinInt64}) {
-		t.Errorf("offsets %v", got)
-	}
-	if got := g.Offsets([]string{"a", "b"}, at(5*time.Second)); !slices.Equal(got, []time.Duration{500}) {
-		t.Errorf("a's is too old and c is no voter: %v", got)
-	}
-	g.SetMembers([]string{"a"})
-	if got := g.Offsets(voters, at(2*time.Second)); len(got) != 1 {
-		t.Errorf("offsets of removed nodes were kept: %v", got)
-	}
-}
-
 func TestAgree(t *testing.T) {
 	t.Parallel()
 	const top, bottom = time.Duration(math.MaxInt64), time.Duration(math.MinInt64)

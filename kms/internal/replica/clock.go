@@ -1,66 +1,56 @@
 package replica
 
 import (
+	"context"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/raftstore"
 )
 
-// MaxClockOffset is how far the leader's clock may differ from the median of the voters' clocks.
-// The limit matters because the leader's clock decides when tokens expire on all nodes.
-const MaxClockOffset = raftstore.MaxClockOffset
-
-// CheckClock returns an error if this node is the leader and its clock is too far from the other
-// voters' clocks. Such a leader must not timestamp commands.
-//
-// With only two voters, there is no way to tell which clock is wrong. Neither voter can then lead
-// while their clocks differ by more than twice MaxClockOffset.
+// CheckClock returns an error if this node is the leader and has found that it can't trust its clock. It returns nil
+// while the comparison with the other voters is still in progress.
 func (r *Replica) CheckClock() error {
-	off := r.ClockOffset()
-	switch {
-	case off > MaxClockOffset:
-		return errs.WithSubcode(wire.SubcodeWrongClock,
-			errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it rejects writes and "+
-				"transfers leadership: correct its clock", off.Round(time.Second)))
-	case off < -MaxClockOffset:
-		return errs.WithSubcode(wire.SubcodeWrongClock,
-			errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it rejects writes and "+
-				"transfers leadership: correct its clock", -off.Round(time.Second)))
+	report := r.CompareClocks(clock.Now())
+	if !report.Decided || report.Problem == "" {
+		return nil
 	}
-	return nil
+	return clockRejectsWrites(report.Problem)
 }
 
-// CheckedNow returns the current time in Unix nanoseconds and checks whether the local clock has
-// jumped. After a jump it discards the clock offsets measured for other nodes, since they are no
-// longer valid.
+func clockRejectsWrites(problem string) error {
+	return errs.WithSubcode(wire.SubcodeWrongClock,
+		errs.Errorf(errs.NoLeader, "the cluster rejects writes because %s", problem))
+}
+
+// timestamp returns the time for a new command, in Unix nanoseconds. It fails with errs.NoLeader unless this very
+// reading of the clock is confirmed, because one command from the future would permanently expire tokens on all nodes.
+func (r *Replica) timestamp() (int64, error) {
+	now := r.CheckedNow()
+	if report := r.CompareClocks(time.Unix(0, now)); report.Problem != "" {
+		return 0, clockRejectsWrites(report.Problem)
+	}
+	return now, nil
+}
+
+// awaitClockComparison waits until this leader has read enough clocks to judge its own. After an election or a jump of
+// the clock, that takes one lease renewal. If the wait ends early, timestamp rejects the write.
+func (p *Proposer) awaitClockComparison(ctx context.Context) {
+	p.replica.Await(ctx, electionTimeout, func() bool {
+		return p.replica.CompareClocks(clock.Now()).Decided || !p.Leading()
+	})
+}
+
+// CheckedNow returns the current time in Unix nanoseconds. If the local clock has jumped, it pauses irreversible work;
+// see ClockSteady.
 func (r *Replica) CheckedNow() int64 {
 	now := clock.Now()
 	if jump := r.clockMonitor.observe(now); jump != 0 {
-		r.clockJumped.Store(true)
-		r.store.Leases().ForgetClocks()
 		r.log.Warn("system clock jumped; scheduled key destruction is paused, and tokens may expire early or late; "+
 			"check the clock", "by", jump)
 	}
 	return now.UnixNano()
-}
-
-// checkClockAfterJump returns an error if the leader's clock has jumped and has not yet been
-// checked against the other nodes' clocks. That check usually happens at the next lease renewal.
-// Until then writes are unsafe: one command timestamped far in the future would permanently expire
-// tokens on all nodes.
-func (r *Replica) checkClockAfterJump() error {
-	if !r.clockJumped.Load() {
-		return nil
-	}
-	if r.HasPeers() && !r.store.Leases().KnowsClocks() {
-		return errs.WithSubcode(wire.SubcodeWrongClock,
-			errs.Errorf(errs.NoLeader, "this leader's clock was set a moment ago and has not been compared with the other nodes yet; try again in a second"))
-	}
-	r.clockJumped.Store(false)
-	return r.CheckClock()
 }
 
 // ClockSteady reports whether the local clock has had no recent jump. Irreversible work, such as

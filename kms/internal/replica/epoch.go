@@ -2,21 +2,14 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
-
-// clockOffsetsTimeout is how long a new leader waits to learn the followers' clock offsets from
-// their lease requests. Sealed voters send no such requests, so reaching the timeout is not an
-// error.
-const clockOffsetsTimeout = 600 * time.Millisecond
 
 // OpenEpoch lets a new leader start accepting writes. An epoch is a period in which one leader
 // assigns sequence numbers to commands. OpenEpoch waits until all committed entries are applied
@@ -41,13 +34,9 @@ func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	if v == nil {
 		return errs.Sealed
 	}
-	epoch, at := v.Epoch+1, clock.Now().UnixNano()
-	if p.replica.HasPeers() {
-		// Reuse the state's latest timestamp, because the local clock has not yet been checked
-		// against the peers' clocks.
-		at = v.Time
-	}
-	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: random.ProposalID(), Command: &clusterstate.Epoch{}})
+	// Repeat the state's latest timestamp, because the local clock has not been checked yet.
+	epoch := v.Epoch + 1
+	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: v.Time, Proposal: random.ProposalID(), Command: &clusterstate.Epoch{}})
 	if err != nil {
 		return err
 	}
@@ -59,7 +48,7 @@ func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	if !ok {
 		return errs.Sealed
 	}
-	return p.startLeading(ctx, term, epoch, done.State.Index)
+	return p.startLeading(term, epoch, done.State.Index)
 }
 
 // EndEpoch makes this node stop acting as the leader: it commits no more commands and grants no
@@ -71,29 +60,17 @@ func (p *Proposer) EndEpoch() {
 	p.store.Leases().StopGranting()
 }
 
-// startLeading begins granting serving leases, compares clocks with any peers, and then starts
-// accepting commands. The caller passes the log index of the command that opened the epoch, and the
-// raft term read just before proposing that command.
-func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) error {
+// startLeading begins granting serving leases and accepting commands. The caller passes the log index
+// of the command that opened the epoch, and the raft term read just before proposing that command.
+func (p *Proposer) startLeading(term, epoch, index uint64) error {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
 	if p.numbering.bar == nil || !p.leadsIn(term) {
 		return errs.NoLeader
 	}
-	alone, period := !p.replica.HasPeers(), p.numbering.periods
+	alone := !p.replica.HasPeers()
 	if err := p.store.Leases().StartGranting(term, index, alone); err != nil {
 		return err
-	}
-	if !alone {
-		p.numbering.Unlock()
-		err := p.collectClockOffsets(ctx)
-		p.numbering.Lock()
-		if err != nil {
-			return err
-		}
-		if p.numbering.bar == nil || p.numbering.periods != period || !p.leadsIn(term) {
-			return errs.NoLeader
-		}
 	}
 	p.numbering.epoch, p.numbering.seq, p.numbering.term = epoch, 0, term
 	return nil
@@ -103,20 +80,6 @@ func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) 
 func (p *Proposer) leadsIn(term uint64) bool {
 	now, leads := p.store.LeadingTerm()
 	return leads && now == term
-}
-
-// collectClockOffsets waits, for at most clockOffsetsTimeout, until this new leader can tell
-// whether its clock is right.
-func (p *Proposer) collectClockOffsets(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, clockOffsetsTimeout)
-	defer cancel()
-	for ctx.Err() == nil && p.store.Leading() && !p.store.Leases().KnowsClocks() {
-		clock.Sleep(ctx, 2*time.Millisecond)
-	}
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return ctx.Err()
-	}
-	return nil
 }
 
 // Leading reports whether this node is the raft leader and is ready for writes, having completed

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -100,7 +101,8 @@ func (r *Replica) WhyNotServing() error {
 		return r.noLeader()
 	}
 	if why := r.store.Leases().ClockWrong(); why != "" {
-		return errs.Errorf(errs.NoLease, "%s, so it rejects requests: correct its clock", why)
+		return errs.WithSubcode(wire.SubcodeWrongClock,
+			errs.Errorf(errs.NoLease, "this node can't handle requests because %s", why))
 	}
 	// Unauthenticated clients see this text, so it omits the underlying error. They can get the address from sys/leader anyway.
 	if u := (*raftstore.Unreachable)(nil); errors.As(r.store.Leases().RenewalError(), &u) {

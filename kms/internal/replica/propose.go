@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -123,12 +122,13 @@ func (p *Proposer) Submit(ctx context.Context, n *state.Numbered) (machine.Appli
 // commit gives a command its sequence number and timestamp, encrypts it, submits it to raft and
 // waits for the result. Any sequence number or timestamp already in n is ignored.
 func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
-	if err := cmp.Or(p.replica.CheckClock(), p.replica.levelAllows(n.Command)); err != nil {
+	if err := p.replica.levelAllows(n.Command); err != nil {
 		return machine.Applied{}, err
 	}
 	if fault := p.store.LogFault(); fault != nil {
 		return machine.Applied{}, errs.Errorf(errs.NoLeader, "the leader can't store writes because %s", fault)
 	}
+	p.awaitClockComparison(ctx)
 	numbered := *n
 	if v := p.replica.View(); v == nil || v.Membership.Level < state.CallerLevel {
 		numbered.Caller = nil // at this feature level, a node may run a build that cannot decode Caller
@@ -149,8 +149,8 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 		return machine.Applied{}, errs.Errorf(errs.Busy,
 			"the request timed out while waiting behind other writes; nothing was written, so try again")
 	}
-	now := p.replica.CheckedNow()
-	if err := p.replica.checkClockAfterJump(); err != nil {
+	now, err := p.replica.timestamp()
+	if err != nil {
 		p.numbering.Unlock()
 		return machine.Applied{}, err
 	}

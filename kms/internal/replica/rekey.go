@@ -20,6 +20,7 @@ import (
 //
 // After errs.OutcomeUnknown the rekey may have taken effect. After any other error it has not.
 func (p *Proposer) CommitRekey(ctx context.Context, d *seal.Draft, check func(*View) error) error {
+	p.awaitClockComparison(ctx)
 	if err := p.lockNumbering(ctx); err != nil {
 		return err
 	}
@@ -41,8 +42,8 @@ func (p *Proposer) CommitRekey(ctx context.Context, d *seal.Draft, check func(*V
 	if v == nil {
 		return errs.Sealed
 	}
-	now := p.replica.CheckedNow()
-	if err := cmp.Or(p.replica.levelAllows(&keystate.ResealKeys{}), p.replica.CheckClock(), p.replica.checkClockAfterJump(), check(v)); err != nil {
+	now, clockErr := p.replica.timestamp()
+	if err := cmp.Or(p.replica.levelAllows(&keystate.ResealKeys{}), clockErr, check(v)); err != nil {
 		return err
 	}
 	entry, err := p.machine.RekeyEntry(d, now)

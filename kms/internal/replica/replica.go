@@ -25,7 +25,7 @@ type Replica struct {
 	Sealing       atomic.Bool   // set when the node is about to seal; blocks new proposals
 	Closing       atomic.Bool   // set when the node is about to stop; writes then do not wait for a leader
 
-	ClockOffset func() time.Duration // on the leader, returns how far its clock is behind the voters' median
+	CompareClocks func(now time.Time) raftstore.ClockReport // the store's comparison, which tests replace
 
 	cfg     config.Config
 	log     hclog.Logger
@@ -42,7 +42,6 @@ type Replica struct {
 	stalls      stallWatch
 
 	clockMonitor clockMonitor
-	clockJumped  atomic.Bool // true after the local clock jumps, until it has been compared with the voters' clocks
 
 	onView    []func(prev, next *View)
 	onState   []func(*state.State)
@@ -56,13 +55,14 @@ type Replica struct {
 func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: log, metrics: newClusterMetrics(), handlers: map[string]PeerHandler{}}
 	cfg.Store.Level = machine.BuildLevel()
+	cfg.Store.AcceptClockJumps = cfg.Dev // a restart, which otherwise confirms a jump, would lose its data
 	early := &membershipRelay{}
 	r.machine = machine.New(r.publish, early.receive, r.onApplied)
 	store, err := raftstore.Open(cfg.Store, r.machine)
 	if err != nil {
 		return nil, err
 	}
-	r.store, r.ClockOffset = store, store.Leases().ClockOffset
+	r.store, r.CompareClocks = store, store.Leases().CompareClocks
 	early.connect(r.applyMembership)
 	r.catchUp(context.Background())
 	// If this build is too old for the stored data, fail now, before the node appears ready.

@@ -33,6 +33,9 @@ func (p *Proposer) StartServing(ctx context.Context, v *View, bar *barrier.Barri
 			return seal.ErrRootUnknown
 		}
 		if ctx.Err() != nil {
+			if why := p.store.Leases().ClockWrong(); why != "" {
+				return errs.Errorf(errs.NoLeader, "the node is unsealed, but can't handle requests because %s", why)
+			}
 			if why := p.epochErr.Load(); why != nil {
 				return errs.Errorf(errs.NoLeader, "the node is unsealed, but can't handle requests yet: %s", *why)
 			}

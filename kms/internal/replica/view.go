@@ -79,6 +79,7 @@ func (r *Replica) publish(st *state.State) {
 	if regressed {
 		r.store.Leases().StopServing()
 	}
+	r.store.Leases().NoteStoredTime(st.Time)
 	r.view.Store(next)
 	if regressed {
 		r.store.Leases().Serve(r.StateIndex, r.AwaitIndex)

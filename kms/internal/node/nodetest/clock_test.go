@@ -9,8 +9,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/raftstore"
 )
 
 // A leader with a wrong clock rejects writes and reports the reason in its health status. It
@@ -19,26 +22,34 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
-	var offset atomic.Int64
-	n.Core.Replica.ClockOffset = func() time.Duration { return time.Duration(offset.Load()) }
-	for _, off := range []time.Duration{time.Hour, -time.Hour, replica.MaxClockOffset + 1, -replica.MaxClockOffset - 1} {
-		before := n.LastChange()
-		offset.Store(int64(off))
-		_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref)
-		if !errors.Is(err, errs.NoLeader) || n.LastChange() != before {
-			t.Errorf("off by %v: %v, state %d after %d", off, err, n.LastChange(), before)
-		}
-		if h := n.Sys.Health(); !h.Serving || !h.Standby || h.Reason != errs.NoLeader.Code() || h.Why == "" ||
-			h.Subcode != wire.SubcodeWrongClock {
-			t.Errorf("off by %v: %+v", off, h)
-		}
-		if st := n.Core.Replica.OwnStatus(false); st.Sealed || !st.Healthy {
-			t.Errorf("off by %v: got %+v, want unsealed and healthy", off, st)
-		}
+	var report atomic.Pointer[raftstore.ClockReport]
+	report.Store(&raftstore.ClockReport{Decided: true, Problem: "its clock is wrong"})
+	n.Core.Replica.CompareClocks = func(time.Time) raftstore.ClockReport { return *report.Load() }
+	before := n.LastChange()
+
+	_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref)
+	if !errors.Is(err, errs.NoLeader) {
+		t.Errorf("a write with a wrong clock: got %v, want no_leader", err)
 	}
-	offset.Store(int64(replica.MaxClockOffset))
-	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil || n.Core.Replica.CheckClock() != nil || n.Sys.Health().Standby {
-		t.Errorf("within the bound: %v", err)
+	if h := n.Sys.Health(); !h.Standby || h.Reason != errs.NoLeader.Code() || h.Subcode != wire.SubcodeWrongClock {
+		t.Errorf("health: got %+v, want a standby with a wrong clock", h)
+	}
+
+	// A write that stops waiting for the comparison must not go ahead without it.
+	report.Store(&raftstore.ClockReport{Problem: "no voter has responded"})
+	n.Core.Replica.Closing.Store(true) // ends the wait immediately
+	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &clusterstate.Tick{})
+	n.Core.Replica.Closing.Store(false)
+	if errs.Subcode(err) != wire.SubcodeWrongClock {
+		t.Errorf("a write without a comparison: got %v, want wrong_clock", err)
+	}
+	if after := n.LastChange(); after != before {
+		t.Errorf("the state changed from %d to %d", before, after)
+	}
+
+	report.Store(&raftstore.ClockReport{Decided: true})
+	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil {
+		t.Errorf("a write with a right clock: %v", err)
 	}
 }
 
