@@ -65,7 +65,7 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 					h.LastContact = before[j].LastContact + now.Sub(before[j].polled)
 				}
 			}
-			h.Healthy = st.Healthy && st.LastContact >= 0 && h.LastContact <= time.Duration(cfg.LastContact) &&
+			h.Healthy = st.Healthy && !m.WrongClock && st.LastContact >= 0 && h.LastContact <= time.Duration(cfg.LastContact) &&
 				st.Term == leader.Term && st.LastIndex+cfg.MaxTrailing >= leader.LastIndex &&
 				st.LastIndex >= m.RejoinIndex // before that it never gives up on a dead leader, and so votes for no other
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -94,7 +95,23 @@ func (p *autopilot) pollMembers(ctx context.Context, v *replica.View, before []m
 	for i, st := range p.node.Replica.Statuses(ctx, ids) {
 		list[i].Status, list[i].Problem = st, p.node.Replica.ProblemOf(ids[i], st)
 	}
+	markWrongClocks(list, p.node.Replica.CompareClocks(clock.Now()).Offsets)
 	return evaluateHealth(before, list, p.node.Replica.OwnStatus(false), v.AutopilotNow(), now), nil
+}
+
+// markWrongClocks holds back the promotion of nodes whose clocks are too far from the leader's. If a single voter
+// promoted such a node, neither could tell which clock is right, and writes would stop.
+func markWrongClocks(list []MemberInfo, offsets map[string]time.Duration) {
+	for i := range list {
+		m := &list[i]
+		awaitsPromotion := m.WillVote && !m.Voter
+		distance := offsets[m.NodeID].Abs()
+		if awaitsPromotion && distance > raftstore.MaxClockSpread {
+			m.WrongClock = true
+			m.Problem = fmt.Sprintf("it can't become a voter because its clock and the leader's are %v apart; "+
+				"correct the wrong clock", distance.Round(time.Second))
+		}
+	}
 }
 
 // promote turns a non-voter into a voter. It skips a member that was demoted or removed since the

@@ -27,6 +27,7 @@ type MemberInfo struct {
 	Leader      bool
 	Status      *replica.MemberStatus // status reported by the node; nil if it did not respond
 	Problem     string                // see replica.Replica.ProblemOf
+	WrongClock  bool                  // true if the node awaits promotion, but its clock disagrees with the leader's
 }
 
 // List returns the nodes of the cluster. The caller needs the read capability on
