@@ -185,6 +185,7 @@ func (c *client) revokeWorkload() {
 				continue
 			}
 			token := r.Text("data", "token")
+			c.r.checkDate(by, token)
 			path, body = "jwt/revoke/"+c.r.issuer, object{"token": token}
 			use = func(n *apitest.Node) (bool, bool, apitest.Reply) {
 				r, err := c.send(n, "POST", "jwt/verify/"+c.r.issuer, c.r.root, object{"token": token})

@@ -21,6 +21,7 @@ type row struct {
 func rows() []row {
 	disks := []func(*run) []apitest.Option{mounts}
 	loops := []func(*run) []apitest.Option{loopMounts}
+	skewable := []func(*run) []apitest.Option{clocked}
 	return []row{
 		{name: "kill -9 leader", inject: func(r *run) { r.killLeader(*kills) }},
 		{name: "kill -9 follower", inject: killFollower},
@@ -76,8 +77,10 @@ func rows() []row {
 		{name: "bit flip in log on follower", inject: func(r *run) { r.damage(logFile, flipped) }},
 		{name: "bit flip in snapshot on follower", inject: func(r *run) { r.fillLog(); r.damage(snapshotFile, flipped) }},
 		{name: "bit flip in roster on follower", inject: func(r *run) { r.damage(membershipFile, flipped) }},
-		{name: "clock of leader set by an hour", prepare: []func(*run) []apitest.Option{clocked}, inject: func(r *run) { clocks(r, true) }},
-		{name: "clock of follower set by an hour", prepare: []func(*run) []apitest.Option{clocked}, inject: func(r *run) { clocks(r, false) }},
+		{name: "clock of leader set by an hour", prepare: skewable, inject: func(r *run) { clocks(r, true) }},
+		{name: "clock of follower set by an hour", prepare: skewable, inject: func(r *run) { clocks(r, false) }},
+		{name: "clock of first unsealed node a year ahead", prepare: skewable, inject: wrongClockAtStart(year)},
+		{name: "clock of first unsealed node a year behind", prepare: skewable, inject: wrongClockAtStart(-year)},
 		{name: "slow follower needs a snapshot", inject: lag},
 		{name: "snapshot stream cut", network: true, inject: lagCut},
 		{name: "restore of an old backup", inject: oldBackup},
