@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
@@ -62,7 +64,9 @@ func (s *shell) atTerminal(command []string, input, reply string) (screen string
 	}
 	send(input)
 
-	cmd := exec.CommandContext(s.t.Context(), command[0], command[1:]...)
+	ctx, cancel := context.WithTimeout(s.t.Context(), poll.Timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir = s.dir
 	cmd.Env = append([]string{"PS1=", "HISTFILE=/dev/null"}, s.env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal

@@ -58,7 +58,8 @@ func TestAutomationWithATerminalIsNotAsked(t *testing.T) {
 			accessor := job.script("signet token create --field accessor")
 			job.env = append([]string{"ACCESSOR=" + accessor}, s.env...)
 
-			screen, code := job.atTerminal(tc.command, tc.input, "no")
+			// If a prompt does appear, this reply declines it, or ends the shell whose "exit" the prompt has consumed.
+			screen, code := job.atTerminal(tc.command, tc.input, "exit")
 			if code != 0 {
 				t.Errorf("exit code %d, want 0:\n%s", code, screen)
 			}
