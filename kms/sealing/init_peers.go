@@ -35,7 +35,8 @@ func (s *Service) InitStatus() wire.InitStatus {
 var errInitNotAtNode = errs.Errorf(errs.BadRequest, "this node is configured to join a cluster (retry_join), so only a caller on the node itself can initialize it: "+
 	"run 'signet operator init' on the node's machine, without a proxy, against 127.0.0.1 or the single address that it listens on")
 
-// checkPeers returns errs.BadRequest if a node that retry_join lists may have a cluster.
+// checkPeers returns errs.BadRequest if a node that retry_join lists may have a cluster, or if those
+// nodes disagree with this node's clock.
 func (s *Service) checkPeers(ctx context.Context, attempt string) error {
 	if len(s.cfg.Peers) == 0 {
 		return nil
@@ -45,7 +46,13 @@ func (s *Service) checkPeers(ctx context.Context, attempt string) error {
 		answers = append(answers, a)
 	}
 	slices.SortFunc(answers, func(a, b members.PeerStatus) int { return cmp.Compare(a.Index, b.Index) })
-	return judgePeers(answers, attempt)
+	if err := judgePeers(answers, attempt); err != nil {
+		return err
+	}
+	if err := s.members.CheckClockWithPeers(ctx); err != nil {
+		return refuseInit("%v", err)
+	}
+	return nil
 }
 
 // judgePeers returns the weightiest reason against an attempt, or nil. The node recognizes its own

@@ -74,7 +74,8 @@ func admitter(cfg *config.Config) api.Admitter {
 // peers returns the nodes that retry_join lists.
 func peers(joins []config.RetryJoin) (peers []kms.Peer) {
 	for _, at := range joins {
-		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: peerNode(at).initStatus})
+		node := peerNode(at)
+		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: node.initStatus, Clock: node.clock})
 	}
 	return peers
 }
@@ -83,16 +84,34 @@ func peers(joins []config.RetryJoin) (peers []kms.Peer) {
 type peerNode config.RetryJoin
 
 func (at peerNode) initStatus(ctx context.Context) (wire.InitStatus, error) {
-	caCert, err := at.caCert()
+	c, err := at.client()
 	if err != nil {
 		return wire.InitStatus{}, err
 	}
-	c, err := client.New(client.Config{Addresses: []string{at.LeaderAPIAddr}, CACertPEM: caCert, Retry: client.Retry{Attempts: 1}})
-	if err != nil {
-		return wire.InitStatus{}, fmt.Errorf("leader_api_addr: %w", err)
-	}
 	defer c.Close()
 	return c.Sys().InitProgress(ctx)
+}
+
+func (at peerNode) clock(ctx context.Context) (time.Time, error) {
+	c, err := at.client()
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer c.Close()
+	health, err := c.Sys().Health(ctx)
+	return time.Unix(health.ServerTimeUTC, 0), err
+}
+
+func (at peerNode) client() (*client.Client, error) {
+	caCert, err := at.caCert()
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.New(client.Config{Addresses: []string{at.LeaderAPIAddr}, CACertPEM: caCert, Retry: client.Retry{Attempts: 1}})
+	if err != nil {
+		return nil, fmt.Errorf("leader_api_addr: %w", err)
+	}
+	return c, nil
 }
 
 // caCert returns the PEM that verifies the node's API, or nil for the system's roots.
