@@ -10,7 +10,7 @@ const (
 	SubcodeNoVerdict Subcode = "no_verdict"
 	// SubcodeNeedsSudo means that an option of a new token needs the sudo capability.
 	SubcodeNeedsSudo Subcode = "needs_sudo"
-	// SubcodeWrongClock means that the leader rejects writes because of its own clock.
+	// SubcodeWrongClock means that a wrong clock stops the node from handling requests or writes.
 	SubcodeWrongClock Subcode = "wrong_clock"
 	// SubcodeRemoved means that the node was removed from the cluster, or that the other nodes reject it.
 	SubcodeRemoved Subcode = "removed"

@@ -119,8 +119,8 @@ type Health struct {
 	Reason       Code   `json:"reason,omitzero"`
 	Why          string `json:"why,omitzero"`           // An explanation of `reason`.
 	FeatureLevel uint64 `json:"feature_level,omitzero"` // The cluster's feature level. It is absent while the node is sealed.
-	// A more specific code for some values of `reason`: `wrong_clock` if the leader rejects writes because of its
-	// clock, `removed` if the node is no longer part of the cluster, `joining` while it waits to join a cluster,
+	// A more specific code for some values of `reason`: `wrong_clock` if a wrong clock stops requests or
+	// writes, `removed` if the node is no longer part of the cluster, `joining` while it waits to join a cluster,
 	// `no_cluster` if it also has no join token and has found no initialized peer, or `restarting` if its restart
 	// after a seal is failing or slow.
 	Subcode Subcode `json:"subcode,omitzero"`

@@ -33,7 +33,7 @@ METHOD is GET, LIST, POST, PUT, PATCH, or DELETE. PATH is relative to /v1/, and
 may have a query. It can't be a URL, and redirects aren't followed, so your
 token is never sent to another host. docs/api.md describes the paths.
 
-At a terminal, the command asks before a DELETE. It sends other requests without
+If you type the command, it asks before a DELETE. It sends other requests without
 asking, even if their effect is permanent.`,
 		Example: `  signet api GET sys/health
   signet api LIST 'transit/keys?detail=true'

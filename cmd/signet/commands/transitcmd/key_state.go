@@ -33,7 +33,7 @@ compromised, the next version replaces it without waiting for the lead time.
 For a key in an HSM, a state applies only to Signet. The key remains in the
 device until you delete it with the vendor's tool.
 
-You can't undo retired, compromised, or destroyed. At a terminal, the command
+You can't undo retired, compromised, or destroyed. If you type the command, it
 shows the version's last use and asks you to confirm these states.`,
 		Example: "  signet key state web 3 suspended --reason 'under inquiry'\n  signet key state web 3 active",
 	}
