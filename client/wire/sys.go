@@ -139,6 +139,10 @@ type Health struct {
 	// is absent if nothing is stalled. A stalled node can still be ready.
 	Stalled      string `json:"stalled,omitzero"`
 	StallWarning string `json:"stall_warning,omitzero"` // An explanation of `stalled`.
+	// How far the cluster's time is ahead of the node's clock, in seconds. It is absent if the difference is less than
+	// ten minutes, and doesn't affect the HTTP status.
+	TimeAhead   int64  `json:"time_ahead,omitzero"`
+	TimeWarning string `json:"time_warning,omitzero"` // An explanation of `time_ahead`.
 }
 
 // Leader is the response to GET sys/leader, which needs no token. It has no envelope.

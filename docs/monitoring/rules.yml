@@ -188,6 +188,13 @@ groups:
         annotations:
           summary: "{{ $labels.node_id }} is stalled: {{ $labels.cause }}"
           runbook: docs/troubleshooting.md#a-node-is-stalled
+      - alert: SignetTimeAhead
+        expr: max by (job) (signet_time_ahead_seconds) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster's time is {{ $value | humanizeDuration }} ahead of the clocks"
+          runbook: docs/repair-time.md
       - alert: SignetCPUOverloaded
         expr: signet_cpu_waiting_requests > 0
         for: 10m

@@ -238,6 +238,19 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="SignetNodeStalled",node_id="n2",cause="raft_log"}', value: 1}
+  - name: a time that all nodes report as ahead fires one alert
+    interval: 1m
+    input_series:
+      - {series: 'signet_time_ahead_seconds{job="signet",instance="a"}', values: 0 0 86400x3}
+      - {series: 'signet_time_ahead_seconds{job="signet",instance="b"}', values: 0 0 86400x3}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="SignetTimeAhead"}', value: 1}
   - name: a lasting wait for CPU time fires an alert, and a burst doesn't
     interval: 1m
     input_series:

@@ -38,7 +38,8 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 	// A renewal ignores that a token was used, so that reason must not hide a revocation or a compromise.
 	reason := i.revoked(c, t.claims)
 	used := reason == jose.ReasonReplayed
-	usedAndRevoked := used && issuedBefore(t.claims, i.RevokedBefore(c.View, t.claims.Subject, t.claims.ClientID))
+	revokedBefore := i.RevokedBefore(c.View, t.claims.Subject, t.claims.ClientID)
+	usedAndRevoked := used && i.issuedBefore(c.View.State, t.claims, revokedBefore)
 	if reason == jose.ReasonRevoked || usedAndRevoked {
 		return jose.ReasonRevoked, "the token has been revoked"
 	}
@@ -53,6 +54,9 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 	switch {
 	case v != nil && v.Compromised != 0, c.View.KeyCompromised(cred.Signer):
 		return jose.ReasonKeyCompromised, "the key that signed the token is compromised"
+	case i.mayBeForgotten(c, t.claims):
+		return jose.ReasonExpired,
+			"the token has expired by the cluster's time, which is ahead of the clock: log in with a new token"
 	case used:
 		return reason, "the token has been used up by a single-use verification"
 	case v != nil && i.hasWithdrawn(v):
@@ -75,6 +79,9 @@ func revocableClaims(payload []byte) *jose.Claims {
 	claims := &jose.Claims{Raw: payload, Issuer: text("/iss"), Subject: text("/sub"), JTI: text("/jti"), ClientID: text("/client_id")}
 	if dated, err := jose.ParseClaims(fmt.Appendf(nil, `{"exp":0,"iat":%s}`, claimvalue.Find(payload, "/iat"))); err == nil {
 		claims.IssuedAt = dated.IssuedAt
+	}
+	if dated, err := jose.ParseClaims(fmt.Appendf(nil, `{"exp":%s}`, claimvalue.Find(payload, "/exp"))); err == nil {
+		claims.Expires = dated.Expires
 	}
 	return claims
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -152,7 +151,7 @@ func warnOfCompromise(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) {
 func compromiseImpact(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) wire.CompromiseData {
 	at := v.Compromised
 	if at == 0 {
-		at = max(clock.Now().UnixNano(), c.View.Time)
+		at = c.Now()
 	}
 	out := wire.CompromiseData{
 		Version: int(v.Number), KID: v.TokenKID(), State: string(v.State), SignedSince: timeOf(v.Activated),

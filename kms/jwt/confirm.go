@@ -84,7 +84,7 @@ func (w *verifier) revokedSince(now *node.Call, i *IssuerView, claims *jose.Clai
 	reason := i.revoked(now, claims)
 	usedByThisRequest := reason == jose.ReasonReplayed && w.singleUse
 	if usedByThisRequest { // that reason hides a revocation of the subject or application
-		return issuedBefore(claims, i.RevokedBefore(now.View, claims.Subject, claims.ClientID))
+		return i.issuedBefore(now.View.State, claims, i.RevokedBefore(now.View, claims.Subject, claims.ClientID))
 	}
 	return reason != jose.ReasonNone
 }

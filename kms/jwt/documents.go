@@ -8,7 +8,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -54,7 +53,7 @@ func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (
 	}
 	found := viewOf(c.View, i)
 	d := found.documents()[kind]
-	d.MaxAge = found.maxAge(max(clock.Now().UnixNano(), c.View.Time))
+	d.MaxAge = found.maxAge(c.Now())
 	return d, s.node.Confirm(c)
 }
 

@@ -229,8 +229,10 @@ func (w *verifier) explainRevoked(t *checkedToken, found revocation.Status) wire
 	switch {
 	case found.Revoked:
 		why = "this token was revoked"
-	case issuedBefore(t.claims, found.RevokedBefore):
+	case w.issuer.issuedBefore(w.c.View.State, t.claims, found.RevokedBefore):
 		why = "the tokens of its subject or client were revoked after it was issued"
+	case w.issuer.predatesReset(w.c.View.State, t.claims):
+		why = "the token was issued before the cluster's time was reset"
 	case w.issuer.revoked(w.c, t.claims) == jose.ReasonRevoked:
 		why = "the token's application is blocked"
 	default:

@@ -121,7 +121,7 @@ func (i *IssuerView) describeRefreshToken(c *node.Call, t *credential.GrantToken
 	if scope == "" && t.Scope != "" {
 		return nil
 	}
-	out := &wire.Introspection{Active: true, Issuer: i.URL, ClientID: t.Client, Expires: int64(family.Ends()), Scope: scope}
+	out := &wire.Introspection{Active: true, Issuer: i.URL, ClientID: t.Client, Expires: int64(family.Ends()) - c.View.AheadSeconds(), Scope: scope}
 	if !rules.Opaque() { // the client of opaque tokens sees no claims
 		out.Subject = t.Subject
 	}

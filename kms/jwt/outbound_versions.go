@@ -251,7 +251,7 @@ func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersi
 	defer use.Close()
 	transit.NoteDevice(a, v)
 
-	now := time.Unix(0, c.Now())
+	now := c.OutsideNow()
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-certificateBackdate), NotAfter: now.Add(ttl),
 		KeyUsage: x509.KeyUsageDigitalSignature, BasicConstraintsValid: true,

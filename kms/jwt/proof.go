@@ -44,7 +44,7 @@ func (p *Proof) Check(c *node.Call) (thumbprint string, err error) {
 	if err != nil {
 		return "", err
 	}
-	now := time.Unix(0, c.Now())
+	now := c.OutsideNow()
 	stale := p.parsed.CheckTime(key, now) != nil
 	if stale || p.parsed.Nonce != "" { // a client that uses nonces gets the next one in time
 		p.Nonce = dpop.Nonce(key, now)
@@ -129,7 +129,7 @@ func (w *verifier) checkProof(t *checkedToken) (jose.Reason, error) {
 
 // recheckValidity rejects a token that expired while its proof was waiting for CPU time.
 func (w *verifier) recheckValidity(t *checkedToken) jose.Reason {
-	w.required.Now = nowSeconds(w.c)
+	w.required.Now = w.issuer.nowFor(w.c, t.claims)
 	return t.claims.CheckValidity(&w.required)
 }
 

@@ -25,7 +25,7 @@ func (i *IssuerView) entryOf(claims *jose.Claims) revocation.ID {
 // subject, or by application. This node's state is enough, because a revocation returns only after every node has
 // applied it or lost its lease (invariant 6).
 func (i *IssuerView) revoked(c *node.Call, claims *jose.Claims) jose.Reason {
-	if i.applicationBlocked(c.View, claims.ClientID) {
+	if i.applicationBlocked(c.View, claims.ClientID) || i.predatesReset(c.View.State, claims) {
 		return jose.ReasonRevoked
 	}
 
@@ -40,7 +40,7 @@ func (i *IssuerView) revoked(c *node.Call, claims *jose.Claims) jose.Reason {
 		return jose.ReasonRevoked
 	case found.Spent: // the token was already used up by a single-use verification
 		return jose.ReasonReplayed
-	case issuedBefore(claims, found.RevokedBefore):
+	case i.issuedBefore(c.View.State, claims, found.RevokedBefore):
 		return jose.ReasonRevoked
 	}
 	return jose.ReasonNone
@@ -54,15 +54,6 @@ func (i *IssuerView) applicationBlocked(v *replica.View, clientID string) bool {
 	}
 	app := v.Application(clientID)
 	return app != nil && app.Blocked != 0
-}
-
-// issuedBefore reports whether a token predates a revoked-before time, given in Unix seconds. A
-// time of 0 revokes nothing. A token without iat predates any nonzero time.
-func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
-	if revokedBefore == 0 {
-		return false
-	}
-	return !claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore
 }
 
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens, including those that an
@@ -84,8 +75,8 @@ func (i *IssuerView) revocationStatus(v *replica.View, claims *revocation.Claims
 	return found
 }
 
-// RevokedBefore returns the earliest iat still accepted for a subject and an application, in Unix
-// seconds, or 0 if there is no limit.
+// RevokedBefore returns the earliest time of issue still accepted for a subject and an application, in Unix
+// seconds of replicated time, or 0 if there is no limit.
 func (i *IssuerView) RevokedBefore(v *replica.View, subject, clientID string) int64 {
 	return i.revocationStatus(v, &revocation.Claims{Subject: subject, Application: clientID}).RevokedBefore
 }

@@ -251,7 +251,7 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		f.audited.Claims = []audit.Claim{{Name: "client_id", Value: gate.Scrub(it.ClientID)}}
 	}
 	if byTime {
-		if ahead := it.IssuedBefore - nowSeconds(r.c); ahead > 1 {
+		if ahead := it.IssuedBefore - wallSeconds(r.c); ahead > 1 {
 			return errs.Errorf(errs.BadRequest, "issued_before is %d s ahead of the current time: omit it to revoke all tokens issued so far", ahead)
 		}
 		f.entry = issuerstate.Revocation{ID: f.id[:], CutOff: true, Before: it.IssuedBefore}
@@ -263,7 +263,7 @@ func (f *revokeItem) findJTI(r *revoker, it *RevokeRequest) {
 	f.id, f.out.JTI, f.audited.JTI = r.issuer.issued.Token(it.JTI), it.JTI, it.JTI
 	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: it.Expires}
 	switch {
-	case it.Expires > nowSeconds(r.c)+r.issuer.maxTokenLifetime()+jose.MaxLeeway:
+	case it.Expires > wallSeconds(r.c)+r.issuer.maxTokenLifetime()+jose.MaxLeeway:
 		f.entry.Exp = 0 // the given exp is impossibly late; 0 selects the issuer's longest token lifetime
 	case it.Expires != 0 && expiredEverywhere(r.c, it.Expires):
 		f.entry, f.out.Expired = issuerstate.Revocation{}, true
@@ -275,7 +275,7 @@ func (f *revokeItem) findJTI(r *revoker, it *RevokeRequest) {
 // It compares exp with the timestamp of the replicated state, because this node's clock may be
 // ahead.
 func expiredEverywhere(c *node.Call, exp int64) bool {
-	return exp != 0 && exp+jose.MaxLeeway <= c.View.Time/int64(time.Second)
+	return exp != 0 && exp+jose.MaxLeeway <= c.View.WallTime()/int64(time.Second)
 }
 
 // findToken checks a token's signature and builds the revocation for that token. It accepts tokens
@@ -377,13 +377,13 @@ func (r *revoker) results() []RevokeResult {
 			out[n].Expired = true
 			continue
 		}
-		out[n].IssuedBefore = r.c.View.RevokedBefore(f.id)
+		out[n].IssuedBefore = max(0, r.c.View.RevokedBefore(f.id)-r.c.View.AheadSeconds())
 		until := r.c.View.KeptUntil(f.id)
 		if until == 0 { // nothing is stored: this repeats an earlier request, whose revocation expired or was never made
 			out[n] = RevokeResult{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
 			continue
 		}
-		out[n].KeptUntil = time.Unix(0, until).UTC()
+		out[n].KeptUntil = time.Unix(0, until-r.c.View.Ahead).UTC()
 	}
 	return out
 }

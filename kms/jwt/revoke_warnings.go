@@ -40,7 +40,7 @@ func (r *revoker) warnOfItems() {
 		r.c.Warn("a jti, sub, or client_id contains a whole token, which wasn't revoked; to revoke it, " +
 			"send it as 'token'")
 	}
-	if slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return it.Expires > 100*nowSeconds(r.c) }) {
+	if slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return it.Expires > 100*wallSeconds(r.c) }) {
 		r.c.Warn("'exp' seems to be in milliseconds, not seconds, and is ignored: the revocation is kept for the issuer's longest token lifetime")
 	}
 	// The other warnings are only for a caller who may read what they reveal.

@@ -1,7 +1,6 @@
 package jwt
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"time"
@@ -90,7 +89,7 @@ type Minter struct {
 	facts       *profile.Facts
 	encrypter   *encrypter // nil if tokens are not encrypted
 	call        *node.Call
-	now         int64 // time of issue, in Unix seconds
+	dating
 }
 
 func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile.Facts) (*Minter, error) {
@@ -121,7 +120,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 	a.Record.Alg = i.AlgOf(i.signer)
 	transit.NoteDevice(a, i.signer)
 
-	now, err := k.s.dateNow(c)
+	dates, err := k.s.dateNow(c)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +138,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 		issuer:          i,
 		facts:           facts,
 		call:            c,
-		now:             now / int64(time.Second),
+		dating:          dates,
 	}
 	if compiled.to != nil {
 		w.encrypter, err = k.s.newEncrypter(c, a, i, compiled.to)
@@ -157,8 +156,11 @@ func (w *Minter) Rules() *profile.Rules { return w.rules }
 // OnDevice reports whether the signing key is in a device, where any signature can fail.
 func (w *Minter) OnDevice() bool { return w.issuer.signer.Device != nil }
 
-// Now returns the time of the request in Unix seconds. It is not ahead of the leader's clock.
+// Now returns the replicated time of the request in Unix seconds. It is not ahead of the leader's.
 func (w *Minter) Now() int64 { return w.now }
+
+// ByClock converts a replicated time in Unix seconds to the wall clock, which dates a token's claims.
+func (w *Minter) ByClock(at int64) int64 { return at - w.ahead }
 
 // Bind makes the minter's tokens need a proof of the key with this thumbprint (RFC 9449, section 6.1). With ""
 // they are bearer tokens.
@@ -188,7 +190,7 @@ func (w *Minter) AwaitCPU() error {
 	return w.call.CPU().Continue()
 }
 
-// Mint issues a token, and describes it in the audit record. at is its iat: the result of IssueAt.
+// Mint issues a token, and describes it in the audit record. at is the result of IssueAt.
 // Error: *RefusedClaim.
 func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (SignResult, error) {
 	claims, err := w.build(q, at)
@@ -211,20 +213,14 @@ func (w *Minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
 	if w.facts.KeyThumbprint != "" {
 		kind = jose.Bound
 	}
-	w.facts.Now = at
-	w.facts.JTI = newJTI(kind)
+	w.facts.Now = w.ByClock(at)
+	w.facts.JTI = w.newJTI(kind)
 
 	issued, err := w.rules.Build(q, w.facts)
 	if err == nil && w.rules.Opaque() {
 		err = w.checkOpaqueLen(w.header.CompactLen(len(issued.Payload), w.sig))
 	}
 	return issued, err
-}
-
-func newJTI(kind jose.Kind) string {
-	var random [16]byte
-	_, _ = rand.Read(random[:]) // never fails: crypto/rand crashes the process instead
-	return jose.NewJTI(kind, &random)
 }
 
 // compact returns the signed token with this header and payload.
@@ -289,18 +285,7 @@ func (w *Minter) sign(claims *profile.Issued) (signedToken, error) {
 	}, nil
 }
 
-// dateNow returns the timestamp for a new token in Unix nanoseconds. It is never ahead of the
-// leader's clock, which dates revocations. Otherwise a token issued just before a revocation could
-// appear newer and stay valid. Error: errs.NoLease.
-func (s *Service) dateNow(c *node.Call) (int64, error) {
-	leader, err := s.store.Leases().LeaderTime()
-	if err != nil {
-		return 0, s.replica.WhyNotServing()
-	}
-	return max(min(clock.Now().UnixNano(), leader), c.View.Time), nil
-}
-
-// IssueAt returns the iat for a new token, in Unix seconds. Normally this is [Minter.Now].
+// IssueAt returns the replicated time of a new token, in Unix seconds. Normally this is [Minter.Now].
 //
 // Revoking a subject or application covers the whole current second, because iat has no finer
 // resolution. A token issued later in that second would already count as revoked. In that case
@@ -324,7 +309,7 @@ func (w *Minter) IssueAt(subject string) (int64, error) {
 			return 0, w.s.replica.WhyNotServing()
 		}
 
-		wait := time.Duration(earliest*int64(time.Second) - leader)
+		wait := time.Duration(w.ByClock(earliest)*int64(time.Second) - leader)
 		if wait <= 0 {
 			return earliest, nil
 		}
@@ -373,9 +358,6 @@ func applicationFacts(c *node.Call, i *IssuerView, name string) *profile.Facts {
 	}
 	return f
 }
-
-// nowSeconds returns the current time in Unix seconds, the unit of JWT timestamps.
-func nowSeconds(c *node.Call) int64 { return c.Now() / int64(time.Second) }
 
 // anonymousClient returns the client_id for a caller without an application. The result starts with
 // "token:". Application names never contain a colon, so the two cannot collide.

@@ -133,7 +133,7 @@ func (r issuerCall) newVerifier(d *VerifyOptions) (*verifier, error) {
 			Scope:    d.Scope,
 			MaxAge:   int64(d.MaxAge / time.Second),
 			Leeway:   r.issuer.Leeway,
-			Now:      nowSeconds(r.c),
+			Now:      wallSeconds(r.c),
 		},
 		singleUse:  d.SingleUse,
 		explain:    d.Explain,
@@ -170,12 +170,12 @@ func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyIn
 // verifyInside is like verify, for a token that was decrypted from the JWE outer. outer may be nil.
 func (w *verifier) verifyInside(outer *jose.Encrypted, text string) (checkedToken, error) {
 	t, reason, err := w.authenticate(text)
-	w.required.Now = nowSeconds(w.c) // waiting for CPU time or for keys may have taken seconds
 	if err != nil || reason != jose.ReasonNone {
 		t.reason = reason
 		return t, err
 	}
 	t.verified = true
+	w.required.Now = w.issuer.nowFor(w.c, t.claims) // waiting for CPU time or for keys may have taken seconds
 
 	if outer != nil && outer.Header.CheckReplicated(t.claims) != nil {
 		t.reason = jose.ReasonMalformed

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/clusterca"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -26,7 +25,7 @@ var errInvalidJoinToken = errs.Errorf(errs.InvalidCredentials,
 // first, so that a caller with an invalid token learns nothing else.
 func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.JoinToken, []byte, error) {
 	token := c.View.JoinToken(req.TokenID)
-	now := max(clock.Now().UnixNano(), c.View.Time)
+	now := c.Now()
 	if !hasValidToken(token, req, now) {
 		return nil, nil, errInvalidJoinToken
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/machine"
@@ -124,7 +123,7 @@ func (s *Service) checkCaller(m *memberChange) error {
 	}
 	// Check the token's expiry against the local clock too. The replicated state's timestamp
 	// advances only with writes, so it falls behind on an idle cluster.
-	if len(m.Caller) != 0 && !access.CallerAlive(v, m.Caller, max(clock.Now().UnixNano(), v.Time)) {
+	if len(m.Caller) != 0 && !access.CallerAlive(v, m.Caller, v.Clock().Now) {
 		return stateerr.ErrCallerGone
 	}
 	return v.CheckCaller(m.Caller, m.Rights)

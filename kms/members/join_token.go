@@ -79,7 +79,7 @@ func (s *Service) createJoinToken(ctx context.Context, c *node.Call, operation s
 		if err != nil {
 			return nil, err
 		}
-		now := clock.Now()
+		now := time.Unix(0, c.Now())
 		if t, err = terms(membership, now); err != nil {
 			return nil, err
 		}
@@ -192,7 +192,7 @@ func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err e
 func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 	out.KeyInfo = map[string]wire.JoinTokenInfo{}
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/join-token/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
-		now := max(clock.Now().UnixNano(), c.View.Time)
+		now := c.Now()
 		for _, t := range c.View.Membership.JoinTokens {
 			if t.Expire <= now {
 				continue

@@ -47,7 +47,7 @@ type session struct {
 
 	out      wire.ConsentData
 	granted  string // scope of the access token
-	issued   int64  // its iat
+	issued   int64  // its time of issue, in replicated time
 	narrowed bool   // it lacks claims or audiences of the login
 }
 
@@ -142,7 +142,7 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	}
 	w.issued = r.At
 	w.c.Require(w.stillGranted)
-	sealed, ends := wire.SecretOf(text.Reveal()), time.Unix(r.Ends, 0).UTC()
+	sealed, ends := wire.SecretOf(text.Reveal()), time.Unix(w.minter.ByClock(r.Ends), 0).UTC()
 	w.out = wire.ConsentData{Family: (&grant.Family{Hash: next.FamilyHash()}).ID()}
 	if r.Generation == 0 {
 		w.out.Code, w.out.ExpiresAt = sealed, ends

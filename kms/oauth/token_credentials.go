@@ -86,7 +86,7 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 			return err
 		}
 		token, err := w.Mint(a, sign, at)
-		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: tokenType, ExpiresIn: token.Expires.Unix() - at, Scope: sign.Scope}
+		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: tokenType, ExpiresIn: token.Expires.Unix() - w.ByClock(at), Scope: sign.Scope}
 		warnOfIgnoredScope(c, req.Scope, sign.Scope, false)
 		return oauthRefusal(err, errs.UnauthorizedClient)
 	})

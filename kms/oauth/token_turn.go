@@ -48,7 +48,7 @@ func (s *Service) turn(ctx context.Context, c *node.Call, issuer string, req *To
 		return wire.TokenResponse{}, err
 	}
 	return wire.TokenResponse{
-		AccessToken: w.out.Token, TokenType: cmp.Or(w.out.TokenType, wire.TokenTypeBearer), ExpiresIn: w.out.ExpiresAt.Unix() - w.issued, Scope: w.granted,
+		AccessToken: w.out.Token, TokenType: cmp.Or(w.out.TokenType, wire.TokenTypeBearer), ExpiresIn: w.out.ExpiresAt.Unix() - w.minter.ByClock(w.issued), Scope: w.granted,
 		RefreshToken: w.out.RefreshToken, IDToken: w.out.IDToken,
 	}, nil
 }

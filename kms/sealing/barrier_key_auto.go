@@ -44,7 +44,7 @@ func (s *Service) RunBarrierRotation(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.awaitRotationCheck(ctx)
 		v := s.replica.View()
-		if v == nil || !s.proposer.Leading() || !rotationDue(v.State, clock.Now().UnixNano()) {
+		if v == nil || !s.proposer.Leading() || !rotationDue(v.State, v.Clock().Now) {
 			continue
 		}
 		if err := s.autoRotate(ctx); err != nil && ctx.Err() == nil {
@@ -71,7 +71,7 @@ func (s *Service) autoRotate(ctx context.Context) error {
 		return err
 	}
 	c.Caller = policy.Caller{Root: true, DisplayName: "auto-rotate"}
-	_, err = s.rotateIfDue(ctx, c, func(st *state.State) bool { return rotationDue(st, clock.Now().UnixNano()) })
+	_, err = s.rotateIfDue(ctx, c, func(st *state.State) bool { return rotationDue(st, c.Now()) })
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/backup"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/clusterca"
 	"github.com/signet-kms/signet/kms/internal/config"
@@ -47,6 +48,8 @@ type DisasterRestore struct {
 	unsealing  *seal.Unsealing
 	opened     *seal.Opened // nil until the root key is recovered
 
+	resetTime bool
+
 	state *state.State // the backup's unmodified state; nil before Prepare
 }
 
@@ -66,7 +69,7 @@ func NewDisasterRestore(cfg config.Config, file io.ReadSeeker, onProgress func(s
 	if onProgress == nil {
 		onProgress = func(string, int64, int64) {}
 	}
-	r := &DisasterRestore{cfg: cfg, now: time.Now(), file: file, onProgress: onProgress}
+	r := &DisasterRestore{cfg: cfg, now: clock.Now(), file: file, onProgress: onProgress}
 	var err error
 	if r.size, err = file.Seek(0, io.SeekEnd); err != nil {
 		return nil, err
@@ -156,6 +159,32 @@ func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error
 	return &TombstonesFile{Index: m.Index, Time: m.Time, Node: m.Node, Counts: t.set.Counts()}, nil
 }
 
+// TimeAhead returns how far the time in the backup or the tombstones is ahead of this machine's clock, or 0 if the
+// difference is small.
+func (r *DisasterRestore) TimeAhead() time.Duration {
+	latest := r.meta.Time
+	if r.tombstones != nil && r.tombstones.file.Meta.Time.After(latest) {
+		latest = r.tombstones.file.Meta.Time
+	}
+
+	if ahead := latest.Sub(r.now); ahead > clusterstate.MaxLag {
+		return ahead.Truncate(time.Second)
+	}
+	return 0
+}
+
+// ResetTime makes the restored cluster start from this machine's clock, and revokes every JWT that was issued so far.
+// Call it after ReadTombstones and before Prepare. Error: errs.BadRequest if TimeAhead is 0.
+func (r *DisasterRestore) ResetTime() error {
+	if r.TimeAhead() == 0 {
+		return errs.Errorf(errs.BadRequest, "there is no time to reset, because the backup isn't dated ahead of this "+
+			"machine's clock; check the clock, or restore without --reset-time")
+	}
+
+	r.resetTime = true
+	return nil
+}
+
 // IsOpen reports whether SubmitShare or Unwrap has recovered the root key.
 func (r *DisasterRestore) IsOpen() bool { return r.opened != nil }
 
@@ -239,6 +268,7 @@ func (r *DisasterRestore) classify(err error) error {
 // params returns the restore parameters that are known before the new data directory exists.
 func (r *DisasterRestore) params(root authstate.Token) *state.DisasterRestoreParams {
 	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: clusterstate.DisasterRecovery{Backup: r.info.SHA256, Epoch: r.epoch()}}
+	out.ResetTime = r.resetTime
 	if r.tombstones != nil {
 		out.Tombstones, out.Known = r.tombstones.set, r.tombstones.position()
 	}

@@ -15,6 +15,7 @@ type Numbered struct {
 	Epoch    uint64      // increases with each new leader; see the Epoch command
 	Seq      uint64      // sequence number of the command within its epoch, starting at 0
 	At       int64       // the leader's time, unix nanoseconds
+	Ahead    int64       // how far At is ahead of the leader's wall clock; see clusterstate.Clock
 	Proposal []byte      // proposal ID (16 random bytes), used to detect duplicates
 	Again    bool        // the proposal is a retry and may already have been applied
 	Once     *dedup.Once // idempotency key; nil if the request had none
@@ -37,6 +38,7 @@ type envelope struct {
 	Caller   []byte      `codec:"c,omitempty"` // since feature level 1
 	Rights   uint64      `codec:"r,omitempty"` // since feature level 2
 	Mount    []byte      `codec:"m,omitempty"` // since feature level 7
+	Ahead    int64       `codec:"h,omitempty"` // since feature level 13
 }
 
 // Encode serializes n. The result must be encrypted before it is proposed to raft.
@@ -45,7 +47,7 @@ func Encode(n *Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return msgpack.Encode(&envelope{Kind: KindOf(n.Command), Epoch: n.Epoch, Seq: n.Seq, At: n.At, Proposal: n.Proposal, Body: body, Once: n.Once, Again: n.Again, Caller: n.Caller, Rights: n.Rights, Mount: n.Mount})
+	return msgpack.Encode(&envelope{Kind: KindOf(n.Command), Epoch: n.Epoch, Seq: n.Seq, At: n.At, Proposal: n.Proposal, Body: body, Once: n.Once, Again: n.Again, Caller: n.Caller, Rights: n.Rights, Mount: n.Mount, Ahead: n.Ahead})
 }
 
 // Decode is the inverse of Encode. Every error is a *stateerr.Corruption, because a leader checks
@@ -64,6 +66,9 @@ func Decode(b []byte) (*Numbered, error) {
 	if len(e.Mount) != 0 && len(e.Mount) <= sha256.Size {
 		return nil, stateerr.Corruptf("a command's mount checksum has only %d bytes", len(e.Mount))
 	}
+	if e.Ahead < 0 || e.Ahead%1e9 != 0 {
+		return nil, stateerr.Corruptf("a command's distance from the wall clock is invalid: %d ns", e.Ahead)
+	}
 	c, known := newCommand(e.Kind)
 	if !known {
 		return nil, stateerr.Corruptf("command kind %d is unknown to this build: upgrade this node to the version the cluster runs", e.Kind)
@@ -79,5 +84,5 @@ func Decode(b []byte) (*Numbered, error) {
 	if err := e.Once.Validate(); err != nil {
 		return nil, err
 	}
-	return &Numbered{Epoch: e.Epoch, Seq: e.Seq, At: e.At, Proposal: e.Proposal, Again: e.Again, Once: e.Once, Caller: e.Caller, Rights: e.Rights, Mount: e.Mount, Command: c}, nil
+	return &Numbered{Epoch: e.Epoch, Seq: e.Seq, At: e.At, Proposal: e.Proposal, Again: e.Again, Once: e.Once, Caller: e.Caller, Rights: e.Rights, Mount: e.Mount, Ahead: e.Ahead, Command: c}, nil
 }

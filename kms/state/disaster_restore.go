@@ -17,6 +17,7 @@ import (
 // time and all random values.
 type DisasterRestoreParams struct {
 	Now        int64          // time of the restore, in Unix nanoseconds
+	ResetTime  bool           // set replicated time back to Now, and revoke every JWT that was issued so far
 	Tombstones *tombstone.Set // changes since the backup that must not be undone, or nil
 	Known      Position       // the lost cluster's position when Tombstones was exported
 
@@ -63,8 +64,11 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusters
 	}
 	b.losePendingAdoptions()
 	b.suspendAll()
-	b.reportDeleted()
 	b.resetIssuers(backup)
+	if r.ResetTime {
+		b.resetTime()
+	}
+	b.reportDeleted()
 	if err := b.raiseLevel(); err != nil {
 		return nil, nil, err
 	}
@@ -87,9 +91,10 @@ type restorer struct {
 // begin advances the index, epoch, generation and time past any value the lost cluster may have used.
 func (b *restorer) begin(backup *State, known Position) {
 	s := &b.tx.next
-	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // EnableRestored enables the versions suspended at exactly this time
-	s.Time = suspended + 1                                      // move past that time, or EnableRestored could undo a later suspension
-	s.Leapt = s.Time                                            // record a time jump, to delay irreversible steps like destroying keys
+	now := backup.ClockAt(b.params.Now, 0).Now
+	suspended := max(backup.Time+1, known.Time+1, now) // EnableRestored enables the versions suspended at exactly this time
+	s.Time = suspended + 1                             // move past that time, or EnableRestored could undo a later suspension
+	s.Leapt = s.Time                                   // record a time jump, to delay irreversible steps like destroying keys
 	s.Index = (max(backup.Index, known.Index)/indexStep + 1) * indexStep
 	s.Epoch, s.Seq = max(backup.Epoch, known.Epoch)+1, 0
 	s.Generation = max(backup.Generation, known.Generation) + 1
@@ -142,6 +147,9 @@ func (b *restorer) suspendAll() {
 	}
 	if b.params.Tombstones != nil {
 		return
+	}
+	if b.params.ResetTime {
+		now = b.params.Now
 	}
 	for _, old := range b.tx.next.KeyTree.Values(nil) { // postpone destructions: a key may have been undeleted after the backup
 		if old.Deleted != 0 && old.DestroyAt < now+keystate.RestoredGrace {

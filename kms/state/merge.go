@@ -24,6 +24,7 @@ func Merge(s, backup *State, caller []byte) (*State, []clusterstate.Change) {
 
 // merge modifies neither the current State nor the backup b.
 func merge(tx *txn, b *State, caller []byte) []clusterstate.Change {
+	b = tx.next.withoutFutureTimes(b)
 	report := new(clusterstate.Report)
 	tx.mounts.Merge(b.mounts, tx.Membership.Level, report)
 	keys := keystate.Backup{Table: &b.KeyTable, Cluster: &b.ClusterTable, Mounts: b.mounts}

@@ -30,6 +30,20 @@ type Due struct {
 	// The Since field is the time of that command, or 0 if no verifier depends on the step.
 	// The Lasts field is how long that JWKS or token stays valid, in nanoseconds.
 	Since, Lasts int64
+
+	began int64 // when the period that ends at At began
+}
+
+// EachDueAt is like EachDue, but the steps' times are by a wall clock with the given reading.
+func (s *State) EachDueAt(wall int64, fn func(Due)) {
+	s.EachDue(func(d Due) {
+		ahead := s.AheadFor(d.began, wall)
+		d.At -= ahead
+		if d.Since != 0 {
+			d.Since -= ahead
+		}
+		fn(d)
+	})
 }
 
 // EachDue calls fn for each upcoming step, key by key. Deleted keys are skipped.
@@ -43,7 +57,7 @@ func (s *State) EachDue(fn func(Due)) {
 			}
 		case k.Signer != 0: // Signer is set only if the latest version is not the one that signs, so that version may be pending
 			if v := s.Version(k.Mount, k.Name, k.Latest); v != nil && v.State == keystate.Pending {
-				fn(Due{Step: StepActivate, At: v.ActiveAt, Key: k, Number: v.Number})
+				fn(Due{Step: StepActivate, At: v.ActiveAt, Key: k, Number: v.Number, began: v.Created})
 			}
 		}
 	})
@@ -58,22 +72,24 @@ func (s *State) issuerDues(i *issuerstate.Issuer, k *keystate.Key, fn func(Due))
 		case v.State == keystate.Pending:
 			// Activation waits until every cached JWKS without this version has expired. Each was served with a max-age of at
 			// most half the lead time, so wait no longer than that, even if max-age has been raised since.
-			fn(Due{StepActivate, v.ActiveAt, k, i, v.Number, v.Created, min(i.CacheLifetime(v.Created), (v.ActiveAt-v.Created)/2)})
+			fn(Due{StepActivate, v.ActiveAt, k, i, v.Number, v.Created, min(i.CacheLifetime(v.Created), (v.ActiveAt-v.Created)/2), v.Created})
 		// The next case leaves out Suspended versions on purpose: only an operator may remove those.
 		case v.RemoveAt != 0 && (v.State == keystate.Retired || v.State == keystate.Compromised):
 			d := Due{Step: StepUnpublish, At: v.RemoveAt, Key: k, Issuer: i, Number: v.Number}
+			d.began = max(v.Retired, v.Compromised)
 			if v.State == keystate.Retired {
 				d.Since, d.Lasts = v.Retired, max(0, v.RemoveAt-v.Retired-stored.Nanos(issuerstate.RetirementLag))
 			}
 			fn(d)
 		}
 	})
-	if at, _ := s.NextRotation(i); at != 0 {
-		fn(Due{Step: StepRotate, At: at, Key: k, Issuer: i, Number: k.SignerNumber()})
+	if at, activate := s.NextRotation(i); at != 0 {
+		began := activate - stored.Nanos(i.Period)
+		fn(Due{Step: StepRotate, At: at, Key: k, Issuer: i, Number: k.SignerNumber(), began: began})
 	}
 }
 
-// RotationDue reports whether a transit key is due for automatic rotation at the given Unix time in nanoseconds. It is
+// RotationDue reports whether a transit key is due for automatic rotation at a reading of the wall clock. It is
 // never due while a version is pending, or while a disaster-recovery restore has the signing version suspended.
 func (s *State) RotationDue(k *keystate.Key, now int64) bool {
 	if k.AutoRotate == 0 || k.Deleted != 0 || k.Issuer != "" {
@@ -83,7 +99,10 @@ func (s *State) RotationDue(k *keystate.Key, now int64) bool {
 		return false
 	}
 	latest := s.Version(k.Mount, k.Name, k.Latest)
-	return latest != nil && latest.State != keystate.Pending && now >= latest.Created+k.AutoRotate*1e9
+	if latest == nil || latest.State == keystate.Pending {
+		return false
+	}
+	return now+s.AheadFor(latest.Created, now) >= latest.Created+k.AutoRotate*1e9
 }
 
 // NextRotation returns when automatic rotation will publish and activate an issuer's next key version, in Unix nanoseconds.

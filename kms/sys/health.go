@@ -29,6 +29,8 @@ type Health struct {
 	ClusterID   string
 	Level       uint64 // the cluster's feature level; 0 while sealed
 	Stalls      replica.Stalls
+	TimeAhead   time.Duration // how far replicated time is ahead of the clock; 0 if the difference is small
+	TimeWarning string
 
 	AuditAdoptionLeft, AuditFindings int // as in wire.Health
 }
@@ -60,6 +62,9 @@ func (s *Service) Health() Health {
 	h.Standby = h.Serving && !s.store.Leading()
 	if err := s.replica.CheckClock(); h.Serving && err != nil {
 		h.Standby, h.Reason, h.Why, h.Subcode = true, errs.Code(err), err.Error(), errs.Subcode(err)
+	}
+	if v := s.replica.View(); v != nil && h.Serving { // otherwise, this node's clock may be the only wrong one
+		h.TimeAhead, h.TimeWarning = describeTimeAhead(v.Clock())
 	}
 	h.Stalls = s.replica.Stalls()
 	return h

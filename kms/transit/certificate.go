@@ -155,7 +155,7 @@ func checkChain(chain [][]byte, public []byte, mayBeCA bool) (certs []*x509.Cert
 
 // warnOfChain warns of the first certificate that has expired, and the first that its issuer does not follow.
 func warnOfChain(c *node.Call, certs []*x509.Certificate) {
-	now := time.Unix(0, c.Now())
+	now := c.OutsideNow()
 	if i := slices.IndexFunc(certs, func(cert *x509.Certificate) bool { return now.After(cert.NotAfter) }); i >= 0 {
 		c.Warn(fmt.Sprintf("certificate %d of the chain expired at %s", i+1, certs[i].NotAfter.Format(time.RFC3339)))
 	}

@@ -16,7 +16,10 @@
 // From feature level 12, it needs SoftHSM, and signet-seal-pkcs11 in the same directory as BINARY. The token isn't
 // archived, so the manifest has the responses of a node without the device.
 //
-// Lost keys are missing, because only an offline rebuild stores them. kms/state/testdata/lost has those.
+// From feature level 13, BINARY must be for amd64, because one step runs a copy whose clock is slow.
+//
+// Lost keys and a reset of the time are missing, because only an offline rebuild stores them. kms/state/testdata/lost
+// has lost keys.
 //
 // Start with main.go, then scenario.go.
 package main

@@ -84,6 +84,8 @@ func health(rq *rest.Request, q *healthQuery, _ *rest.Nothing) (rest.Bare[*wire.
 		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, Subcode: h.Subcode, FeatureLevel: h.Level,
 		AuditAdoptionLeft: h.AuditAdoptionLeft, AuditFindings: h.AuditFindings,
 	}
+	out.TimeAhead = int64(h.TimeAhead.Seconds())
+	out.TimeWarning = h.TimeWarning
 	out.Stalled = strings.Join(h.Stalls.Causes(), ",")
 	out.StallWarning = h.Stalls.Message()
 	out.SealTokenTTL, out.SealWarning = rq.Server.KMS.Sealing.SealTokens()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -77,6 +78,9 @@ func (s *Service) trace(ctx context.Context, q question, e *jwt.Examined, out *w
 		doubt(out, wire.JWTDoubtImportedKey, "its key was imported, so whoever had the key before may have signed it")
 	default:
 		w := windowOf(version, out.IssuedAt)
+		if v.Ahead != 0 || out.IssuedAt.Before(time.Unix(0, v.AheadSince)) {
+			w.To = math.MaxInt64 // the cluster's time may have been any distance ahead of the token's iat
+		}
 		if out.Doubts = append(out.Doubts, clusterDoubts(v, members, version, w)...); len(out.Doubts) > 0 {
 			break
 		}

@@ -182,7 +182,7 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 		if size > maxCRLBytes {
 			return field.Errorf("crl", "the mount's CRLs would have %d KiB as DER, and the limit is %d; have the CA drop expired certificates, or give it a mount of its own", size>>10, maxCRLBytes>>10)
 		}
-		if next := list.TBS.NextUpdate; !next.IsZero() && next.Before(time.Unix(0, c.Now())) {
+		if next := list.TBS.NextUpdate; !next.IsZero() && next.Before(c.OutsideNow()) {
 			c.Warn("the CRL was applied, but it is out of date: its next update was due at " + next.UTC().Format(time.RFC3339))
 		}
 		return nil

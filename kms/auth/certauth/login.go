@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -133,7 +132,7 @@ type verdict struct {
 // judge finds the role that admits a client. As in Vault, those that pin its certificate come first, and
 // the order of names decides among the rest.
 func (s *Service) judge(c *node.Call, config *authstate.ExternalConfig, roles []*authstate.ExternalRole, presented []*x509.Certificate) verdict {
-	now := time.Unix(0, c.Now())
+	now := c.OutsideNow()
 	general := checkLeaf(presented, now)
 	if firstFailure(general) != nil {
 		return verdict{results: general}

@@ -148,7 +148,7 @@ func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors, req *wire.
 		c.Warn("allowed_names doesn't match URIs; put a SPIFFE ID in allowed_uri_sans instead")
 	}
 	for _, cert := range append([]*x509.Certificate{trusted.pinned}, trusted.cas...) {
-		if cert != nil && cert.NotAfter.Before(time.Unix(0, c.Now())) {
+		if cert != nil && cert.NotAfter.Before(c.OutsideNow()) {
 			c.Warnf("the certificate of %q expired at %s, so nobody can log in with it", cert.Subject, cert.NotAfter.Format(time.RFC3339))
 		}
 	}

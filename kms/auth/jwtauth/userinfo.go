@@ -71,7 +71,7 @@ func (s *Service) signedUserinfo(ctx context.Context, text string, v *verificati
 		return nil, fmt.Errorf("it has the iss %s, which is not that of the ID token", show(info["iss"]))
 	case !client.matches(info["aud"], false):
 		return nil, fmt.Errorf("it has the aud %s, which lacks oidc_client_id", show(info["aud"]))
-	case !goodExp || exp != 0 && float64(v.Call.Now())/1e9-leeway(v.role.ClockSkew, defaultSkew) > exp:
+	case !goodExp || exp != 0 && float64(v.Call.OutsideNow().UnixNano())/1e9-leeway(v.role.ClockSkew, defaultSkew) > exp:
 		return nil, fmt.Errorf("it has the exp %s, which is not in the future", show(info["exp"]))
 	}
 	// These claims describe the response. Renewals need those of the ID token, to check for its revocation.

@@ -131,7 +131,7 @@ func (v *verification) checkDates() {
 		v.Fail("exp", invalidToken("an ID token needs exp and iat"), "the token lacks exp or iat")
 		return
 	}
-	now, skew := float64(v.Call.Now())/1e9, leeway(v.role.ClockSkew, defaultSkew)
+	now, skew := float64(v.Call.OutsideNow().UnixNano())/1e9, leeway(v.role.ClockSkew, defaultSkew)
 	const detail = "the token is valid %s %s%s; the time is %s, and clock_skew_leeway %.0f s"
 	var endsBy, beginsBy string
 	if exp == 0 {

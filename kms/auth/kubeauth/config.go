@@ -100,7 +100,7 @@ func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig)
 	if k.Issuer == "" && k.CheckIssuer { // as Terraform sends it by default
 		c.WarnMinor("disable_iss_validation = false has no effect without issuer; the API server accepts only its own issuers")
 	}
-	if _, by := s.credentials(k, time.Unix(0, c.Now())); by.kind == byCaller {
+	if _, by := s.credentials(k, c.OutsideNow()); by.kind == byCaller {
 		severity := errs.Minor
 		if old != nil && len(old.Reviewer) != 0 { // a write that was meant to change one field
 			severity = errs.Normal

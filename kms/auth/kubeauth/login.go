@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/savedtext"
@@ -127,7 +126,7 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 	if !t.check("format", errs.LoginDenied, err) {
 		return nil
 	}
-	k, r, claims, now := t.Config.Kubernetes, t.Role.Kubernetes, acc.claims, time.Unix(0, t.Call.Now())
+	k, r, claims, now := t.Config.Kubernetes, t.Role.Kubernetes, acc.claims, t.Call.OutsideNow()
 	server := s.apiFor(k, outbound.Caller{Source: t.Call.Source(), Authenticated: t.renewal || t.Explain}, jwt, now)
 	cred := issuers.Credential{Token: acc.token}
 	if len(k.Keys) != 0 {

@@ -43,7 +43,7 @@ func checkReviewer(c *node.Call, text string) error {
 		return nil
 	}
 	severity := errs.Minor
-	switch left := time.Unix(claims.Expires.Unix(), 0).Sub(time.Unix(0, c.Now())); {
+	switch left := time.Unix(claims.Expires.Unix(), 0).Sub(c.OutsideNow()); {
 	case left <= 0:
 		return field.Errorf(name, "token_reviewer_jwt expired at %s: create a new one with kubectl create token", formatDate(claims.Expires))
 	case left < shortReviewerLife:

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -179,13 +178,16 @@ func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 	return c, err
 }
 
-// Now returns the current time in Unix nanoseconds, for checking and setting token expiry. It is
-// never earlier than the time recorded in the replicated state, so setting the clock back does not
-// make expired tokens valid again.
+// Now returns the replicated time in Unix nanoseconds, for checking and setting token expiry. It is
+// never earlier than the time recorded in the state, so setting the clock back does not make expired
+// tokens valid again. It can be far ahead of the wall clock.
 func (c *Call) Now() int64 { return timeIn(c.View) }
 
 // timeIn is like Call.Now, for any view.
-func timeIn(v *replica.View) int64 { return max(clock.Now().UnixNano(), v.Time) }
+func timeIn(v *replica.View) int64 { return v.Clock().Now }
+
+// OutsideNow returns the time with which to compare dates that Signet didn't set, such as those of a certificate.
+func (c *Call) OutsideNow() time.Time { return time.Unix(0, c.View.Clock().Outside) }
 
 // ReleaseState drops the call's reference to the decrypted state, keeping only its index. A seal
 // request calls it so that the state can be garbage collected as soon as the node is sealed.

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -176,7 +175,7 @@ func confirmProduced(latest *replica.View, used *keystate.KeyVersion) error {
 
 	retiredByRotation := version.State == keystate.Retired && version.RemoveAt != 0
 	if retiredByRotation {
-		retiredFor := time.Duration(clock.Now().UnixNano() - version.Retired)
+		retiredFor := time.Duration(timeIn(latest) - version.Retired)
 		if retiredFor > retirementGrace {
 			return errs.Errorf(errs.Busy,
 				"the key of the issuer %s rotated during the request; no result was returned, try again", used.Name)

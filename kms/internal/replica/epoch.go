@@ -36,7 +36,13 @@ func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	}
 	// Repeat the state's latest timestamp, because the local clock has not been checked yet.
 	epoch := v.Epoch + 1
-	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: v.Time, Proposal: random.ProposalID(), Command: &clusterstate.Epoch{}})
+	sealed, err := p.sealCommand(&state.Numbered{
+		Epoch:    epoch,
+		At:       v.Time,
+		Ahead:    v.Ahead,
+		Proposal: random.ProposalID(),
+		Command:  &clusterstate.Epoch{},
+	})
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -154,9 +155,16 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 		p.numbering.Unlock()
 		return machine.Applied{}, err
 	}
-	numbered.Command = p.datedUntilNow(n.Command, now)
+	v := p.replica.View()
+	if v == nil {
+		p.numbering.Unlock()
+		return machine.Applied{}, errs.Sealed
+	}
+	at := v.ClockAt(now)
+	numbered.Command = p.datedUntilNow(n.Command, now, at)
 	p.numbering.seq++ // an error below skips this sequence number, which is harmless
-	numbered.Epoch, numbered.Seq, numbered.At = p.numbering.epoch, p.numbering.seq, now
+	numbered.Epoch, numbered.Seq, numbered.At = p.numbering.epoch, p.numbering.seq, at.Now
+	numbered.Ahead = at.Ahead
 	entry, err := p.sealCommandLocked(&numbered)
 	if err != nil {
 		p.numbering.Unlock()
@@ -219,13 +227,17 @@ func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 // datedUntilNow corrects for clock skew in a command that revokes all tokens issued up to now. A
 // node with a fast clock may already have issued tokens with later timestamps. The returned command
 // revokes those tokens too. Other kinds of command are returned unchanged.
-func (p *Proposer) datedUntilNow(cmd state.Command, now int64) state.Command {
+func (p *Proposer) datedUntilNow(cmd state.Command, wall int64, at clusterstate.Clock) state.Command {
 	d, ok := cmd.(state.Dating)
 	if !ok || p.replica.levelAllows(d.DatedUntil(1)) != nil {
 		return cmd
 	}
 	until := p.store.Leases().DatedUntil()
-	if until <= now {
+	// After a larger step of the clock, the distance has changed, so it no longer applies to those tokens.
+	if until-wall <= clusterstate.MaxLag+int64(time.Minute) {
+		until += at.Ahead
+	}
+	if until <= wall+at.Ahead {
 		return cmd
 	}
 	return d.DatedUntil(until / int64(time.Second))

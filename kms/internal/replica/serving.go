@@ -13,7 +13,7 @@ import (
 // StartServing is the last step of an unseal. It waits until the node has a serving lease. On a
 // timeout it returns errs.NoLeader, and the node stays unsealed.
 func (p *Proposer) StartServing(ctx context.Context, v *View, bar *barrier.Barrier) error {
-	p.replica.clockMonitor.begin(clock.Now(), time.Unix(0, v.Time), time.Unix(0, v.Leapt))
+	p.replica.clockMonitor.begin(clock.Now(), time.Unix(0, v.WallTime()), time.Unix(0, v.Leapt-v.Ahead))
 	p.epochErr.Store(nil) // clear any error left over from an earlier unseal
 	p.numbering.Lock()
 	p.numbering.bar = bar

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
@@ -15,6 +16,8 @@ type View struct {
 	// Other packages own these caches and fill them in through OnView hooks. Successive views share
 	// a cache for as long as its source records are unchanged.
 	ACLCache, IssuerCache, QuotaCache any
+
+	timeChanged time.Time // when this node first saw State.Time; see ClockAt
 }
 
 // WithState returns a copy of the view with its state replaced by the result of a write. The copy
@@ -69,6 +72,7 @@ func (r *Replica) publish(st *state.State) {
 	}
 	old := r.View()
 	next := &View{State: st}
+	next.noteTime(old)
 	for _, hook := range r.onView {
 		hook(old, next)
 	}

@@ -85,8 +85,8 @@ func propagationDelay(d *state.Due) time.Duration {
 // if there are no steps. Every node calls it, since any may become the leader.
 func (cs countdowns) watch(v *replica.View) (next int64) {
 	now := clock.Now()
-	v.EachDue(func(d state.Due) {
-		at := now.Add(cs.remaining(&d, now, v.Time)).UnixNano()
+	v.EachDueAt(now.UnixNano(), func(d state.Due) {
+		at := now.Add(cs.remaining(&d, now, v.WallTime())).UnixNano()
 		if d.Step == state.StepRotate {
 			at = d.At
 		}

@@ -55,6 +55,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 		}
 		now := s.replica.CheckedNow()
 		s.runDueSteps(ctx, timers)
+		s.keepTime(ctx)
 		s.RemoveExpired(ctx, now)
 		s.transit.AutoRotate(ctx, v, now)
 		s.transit.DestroyDue(ctx, s.replica.CheckedNow()) // read the clock again, because AutoRotate can be slow
@@ -74,7 +75,7 @@ func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 		if v == nil || ctx.Err() != nil {
 			return
 		}
-		if next := v.NextExpiry(); next == 0 || next > now {
+		if next := v.NextExpiry(); next == 0 || next > now+v.ClockAt(now).Ahead {
 			return
 		}
 		if _, err := s.proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}); err != nil {
@@ -101,6 +102,7 @@ func (s *Scheduler) sleepUntilDue(ctx context.Context, next int64) {
 		wait = min(wait, left)
 	}
 	if v := s.replica.View(); v != nil {
+		wait = min(wait, untilTimeCheck(v))
 		if k := v.NextDestroy(); k != nil {
 			left := time.Duration(k.DestroyAt - clock.Now().UnixNano())
 			wait = min(wait, max(left, time.Second)) // left is negative if destroying the key failed, so wait at least a second

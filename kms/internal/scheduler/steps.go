@@ -23,7 +23,7 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 		return 0
 	}
 	var scheduled []state.Due
-	v.EachDue(func(d state.Due) { scheduled = append(scheduled, d) })
+	v.EachDueAt(clock.Now().UnixNano(), func(d state.Due) { scheduled = append(scheduled, d) })
 	cs.prune(scheduled)
 	if !s.proposer.Leading() {
 		cs.watch(v)
@@ -46,7 +46,7 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns, d *state.Due) {
 	now := clock.Now()
 	s.replica.CheckedNow() // called only to detect clock jumps, so that ClockSteady is false if now was read after one
-	if !cs.ready(d, now, v.Time, s.replica.ClockSteady()) {
+	if !cs.ready(d, now, v.WallTime(), s.replica.ClockSteady()) {
 		return
 	}
 	var err error
@@ -100,6 +100,8 @@ func (s *Scheduler) writeAsNode(ctx context.Context, name, path, operation strin
 func (s *Scheduler) onCommand(cmd *state.Numbered, _ any) {
 	switch state.KindOf(cmd.Command) {
 	case state.KindRotateIssuer, state.KindActivateIssuer, state.KindConfigIssuer, state.KindCompromiseVersion:
+		s.node.WakeScheduler()
+	case state.KindEpoch, state.KindSetClusterLevel: // keepTime may have a distance to record
 		s.node.WakeScheduler()
 	}
 }

@@ -10,9 +10,13 @@ type Table struct {
 	Index   uint64 // index of the last applied log entry
 	Epoch   uint64 // leader epoch of the last command; see the Epoch command
 	Seq     uint64 // sequence number of the last command within its epoch
-	Time    int64  // replicated time in Unix nanoseconds; never decreases
+	Time    int64  // replicated time in Unix nanoseconds; no command decreases it
 	Leapt   int64  // when Time last jumped forward by more than the Leap threshold, or 0
 	Cluster Cluster
+
+	// Ahead is how far Time runs ahead of the wall clock, in nanoseconds; see ClockAt. AheadSince is the wall time
+	// from which that distance applies, or 0 if there has never been one.
+	Ahead, AheadSince int64
 
 	Membership Membership
 

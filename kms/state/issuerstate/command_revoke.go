@@ -61,8 +61,9 @@ func (c *RevokeIssued) Apply(tx *Txn) error {
 // store adds the entries to the revocation table, and returns those that may end grants. now is the latest
 // revoked-before time, and longest the expiry of an entry without an exp.
 func (c *RevokeIssued) store(tx *Txn, now int64, longest uint32) (ends []grant.Revocation, err error) {
+	ahead := tx.AheadSeconds() // the entries' times are by the wall clock
 	for n := range c.Entries {
-		if c.Entries[n].Before > now {
+		if c.Entries[n].Before+ahead > now {
 			return nil, stateerr.ErrCutOffAhead
 		}
 	}
@@ -72,14 +73,14 @@ func (c *RevokeIssued) store(tx *Txn, now int64, longest uint32) (ends []grant.R
 		mark := revocation.MarkRevoked
 		switch {
 		case e.CutOff:
-			before := e.Before
-			if before == 0 {
+			before := e.Before + ahead
+			if e.Before == 0 {
 				before = now
 			}
 			mark = revocation.MarkRevokedBefore | revocation.Mark(before)
 			ends = append(ends, grant.Revocation{ID: id, Before: before, Grant: e.Grant, Family: e.Family})
 		case e.Exp != 0:
-			until = retentionForToken(e.Exp)
+			until = retentionForToken(e.Exp + ahead)
 		}
 		tx.Revocations.Put(&id, until, mark)
 	}
@@ -149,7 +150,7 @@ func (c *SpendIssued) Apply(tx *Txn) error {
 	if _, err := tx.IssuerWithUUID(c.Issuer, c.UUID); err != nil && tx.foreignWithUUID(c.Issuer, c.UUID) == nil {
 		return err
 	}
-	if tx.Time >= secondsToNanos(c.Exp+IssuedLeeway) {
+	if tx.WallTime() >= secondsToNanos(c.Exp+IssuedLeeway) {
 		return stateerr.ErrIssuedOver // the record of a use is dropped once the token expires, so a replay could go unnoticed
 	}
 	id := revocation.ID(c.ID)
@@ -159,7 +160,7 @@ func (c *SpendIssued) Apply(tx *Txn) error {
 	case mark&revocation.MarkUsed != 0:
 		return stateerr.ErrIssuedSpent
 	}
-	tx.Revocations.Put(&id, retentionForToken(c.Exp), revocation.MarkUsed)
+	tx.Revocations.Put(&id, retentionForToken(c.Exp+tx.AheadSeconds()), revocation.MarkUsed)
 	tx.Result = true
 	return nil
 }

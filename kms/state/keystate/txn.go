@@ -73,7 +73,11 @@ func (tx *Txn) EraseKey(k *Key) {
 		tx.deleted.Delete(stored.TimePath(k.DestroyAt, path))
 	}
 	tx.keys.Delete(path)
-	tx.PutTombstone(&Tombstone{Mount: k.Mount, Name: k.Name, Last: k.Latest, Destroyed: tx.Time, KIDs: tx.usedKIDs(k)})
+	destroyed := tx.Time
+	if tx.AtLevel(stored.Release08Level) { // a merge compares the two, and a reset of the time leaves Created ahead
+		destroyed = max(destroyed, k.Created)
+	}
+	tx.PutTombstone(&Tombstone{Mount: k.Mount, Name: k.Name, Last: k.Latest, Destroyed: destroyed, KIDs: tx.usedKIDs(k)})
 	tx.versions.DeletePrefix(append(AppendKeyPath(nil, k.Mount, k.Name), 0))
 }
 

@@ -59,6 +59,12 @@ func (k *Key) Subject(sub string) ID { return k.id(KindSubject, 's', sub) }
 // applications contain no zero byte.
 func (k *Key) Grant(sub, clientID string) ID { return k.id(KindSubject, 'g', clientID+"\x00"+sub) }
 
+// TimeReached returns the ID of the entry that contains the replicated time just before the latest reset.
+func (k *Key) TimeReached() ID { return k.id(KindApplication, 'T', "reached") }
+
+// TimeReset returns the ID of the entry that contains the time of the latest reset.
+func (k *Key) TimeReset() ID { return k.id(KindApplication, 'T', "reset") }
+
 // Application returns the entry ID for an application's revoked-before time.
 func (k *Key) Application(clientID string) ID {
 	return k.id(KindApplication, 'c', clientID)

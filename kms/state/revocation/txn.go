@@ -116,6 +116,26 @@ func (x *Txn) ExtendRevokedBefore(until uint32) {
 	}
 }
 
+// CapRevokedBefore lowers every revoked-before time that is later than the given Unix second. The caller must revoke
+// the tokens that these times then no longer cover.
+func (x *Txn) CapRevokedBefore(latest int64) {
+	for first := range 256 {
+		if x.t.nodes[first] == nil || KindOf(byte(first)) == KindToken {
+			continue
+		}
+		for second := range nodePages {
+			page := x.t.nodes[first].pages[second]
+			page.rows = slices.Clone(page.rows) // page.keys needs no copy, because the IDs do not change
+			for i := range page.len() {
+				e := page.entry(i)
+				mark := MarkRevokedBefore | Mark(min(MarkOf(e).RevokedBefore(), latest))
+				binary.BigEndian.PutUint64(e[20:], uint64(mark))
+			}
+			x.setPage(byte(first), byte(second), page)
+		}
+	}
+}
+
 // ExpirePages limits how many pages one call to Expire rewrites.
 const ExpirePages = 64
 

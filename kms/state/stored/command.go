@@ -45,6 +45,9 @@ const Release06Level uint64 = 11
 // Release07Level is the feature level of the formats and command effects that release 0.7.0 adds.
 const Release07Level uint64 = 12
 
+// Release08Level is the feature level of the formats and command effects that release 0.8.0 adds.
+const Release08Level uint64 = 13
+
 // GrantLevel is the feature level that introduced clients and grants. Their rules are in package grant.
 const GrantLevel uint64 = 5
 

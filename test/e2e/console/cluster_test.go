@@ -152,7 +152,7 @@ func checkClusterNeeds(t *testing.T, p *page) {
 	p.Eval(`import(new URL("screens/cluster/needs.js", document.querySelector("script[type=module]").src)).then((module) => {
 		const node = (node_id) => ({ node_id, voter: true, reachable: true, serving: true, healthy: true, version: "0.5.0", last_index: 5000 });
 		window.alarm = (change) => ({ node: "a", time: 0, line: JSON.stringify({ operation: "alarm/" + change, fields: { alarm: "token_spike" } }) });
-		window.needs = ({ c, seal, ...data }) => module.needsOf({ node_id: "a" }, seal, { nodes: { config: { servers: [node("a"), node("b"), { ...node("c"), ...c }] } }, ...data })
+		window.needs = ({ c, seal, health, ...data }) => module.needsOf({ node_id: "a", ...health }, seal, { nodes: { config: { servers: [node("a"), node("b"), { ...node("c"), ...c }] } }, ...data })
 			.map((need) => need.urgency + " " + need.title + (need.link?.href.startsWith("#") ? "" : need.link?.href ?? "")).join(" | ");
 	})`)
 	for state, want := range map[string]string{
@@ -164,6 +164,7 @@ func checkClusterNeeds(t *testing.T, p *page) {
 		`{c: {last_index: 1}}`:                                                                 "1 c is 4,999 entries behind. | 1 No failure tolerance.",
 		`{c: {healthy: false, serving: false}}`:                                                "0 c cannot write to its disk. | 1 No failure tolerance.",
 		`{seal: {migration: true, seal_warning: "expired"}}`:                                   "1 The seal token of a needs attention. | 1 A seal migration is pending.",
+		`{health: {time_warning: "it is a year ahead"}}`:                                       "0 The cluster's time is ahead of the clocks.",
 		`{"restored keys": {keys: [{}, {}]}}`:                                                  "0 A restore suspended 2 keys.",
 		`{"generate-root": {started: true, node: "a"}}`:                                        "1 A generate-root ceremony is running on a.",
 		`{backups: {status: "overdue", current_at: 0}}`:                                        "0 Backups are overdue.",

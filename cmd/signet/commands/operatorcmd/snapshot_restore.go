@@ -68,6 +68,8 @@ whether the backup was decrypted. Add --require-open to exit with 4 if it wasn't
 				"--force and --yes can't be used with --config, because they apply only to a running cluster")
 		case empty.Config != "":
 			return restore(ctx, c, cmd, empty, args[0])
+		case empty.ResetTime:
+			return cli.Usage(cmd, "--reset-time requires --config, for an empty data directory")
 		case empty.Tombstones != "" || empty.Accept:
 			return cli.Usage(cmd, "--tombstones and --accept-resurrection require --config, for an empty data directory")
 		}
@@ -255,6 +257,7 @@ type RestoreFlags struct {
 	Config      string
 	Tombstones  string
 	Accept      bool
+	ResetTime   bool
 	DryRun      bool
 	RequireOpen bool
 }
@@ -266,6 +269,8 @@ func (f *RestoreFlags) register(cmd *cobra.Command) {
 		"with --config: reapply the destructions and revocations in this `file`, from signet operator snapshot tombstones")
 	cmd.Flags().BoolVar(&f.RequireOpen, "require-open", false,
 		"with --config and --dry-run: exit with 4 unless the shares or the configured seals decrypt the backup")
+	cmd.Flags().BoolVar(&f.ResetTime, "reset-time", false,
+		"with --config: set the cluster's time back to this machine's clock, and revoke all JWTs issued so far")
 	cmd.Flags().BoolVar(&f.Accept, "accept-resurrection", false,
 		"with --config: restore without tombstones, which undoes the destructions, revocations, and blocks since the backup")
 }

@@ -66,7 +66,7 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 	if s.Seal.SealWarning != "" {
 		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
 	}
-	for _, note := range []string{s.stalls(), s.adoption(), s.findings()} {
+	for _, note := range []string{s.stalls(), s.timeAhead(), s.adoption(), s.findings()} {
 		if note != "" {
 			c.Note(note)
 		}
@@ -177,6 +177,14 @@ func (s status) stalls() string {
 		return ""
 	}
 	return cli.Printable("warning: node " + s.Health.NodeID + " is stalled: " + s.Health.StallWarning)
+}
+
+// timeAhead warns that the cluster's time is ahead of the node's clock, or returns "".
+func (s status) timeAhead() string {
+	if s.Health.TimeWarning == "" {
+		return ""
+	}
+	return "warning: " + cli.Printable(s.Health.TimeWarning) + "; check the clocks, and then see docs/repair-time.md"
 }
 
 // adoption describes how far the hash tree has taken in the node's earlier audit records, or returns "".

@@ -58,9 +58,10 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 		return err
 	}
 	explainedQuorum := printReasons(c, reasons...)
-	findings := ""
+	findings, timeAhead := "", ""
 	for _, n := range nodes {
 		if n.err == nil {
+			timeAhead = cmp.Or(timeAhead, n.Status.timeAhead())
 			if findings = cmp.Or(findings, n.Status.findings()); n.Status.adoption() != "" {
 				c.Note(n.Status.adoption())
 			}
@@ -74,6 +75,9 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 		if n.err == nil && n.Status.Seal.SealWarning != "" {
 			c.Note("warning: " + cli.Printable(n.Address+": "+n.Status.Seal.SealWarning))
 		}
+	}
+	if timeAhead != "" {
+		c.Note(timeAhead)
 	}
 	if findings != "" {
 		c.Note(findings)

@@ -61,6 +61,9 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	if err := readTombstones(c, f, r, &out); err != nil {
 		return err
 	}
+	if err := chooseTime(c, f, r, &out); err != nil {
+		return err
+	}
 	opens := describeRestore(r, f).Opens // tombstones from after a rekey need the newer shares
 	out.Opens, out.rekeyed = opens, opens.Generation != out.Opens.Generation
 	err = applyRestore(ctx, c, r, f, &out)
@@ -86,6 +89,21 @@ func readTombstones(c *cli.Env, f *operatorcmd.RestoreFlags, r *snapshot.Disaste
 	out.Tombstones = &restoreTombstones{
 		Index: t.Index, Time: t.Time, Node: t.Node, After: t.Time.Sub(out.Backup.Time).Round(time.Second).String(),
 		Destroyed: t.Counts.Destroyed, Versions: t.Counts.Versions, Applications: t.Counts.Applications, Revocations: t.Counts.Issued,
+	}
+	return nil
+}
+
+// chooseTime applies --reset-time, or warns if the restored cluster's time will be ahead of the clock.
+func chooseTime(c *cli.Env, f *operatorcmd.RestoreFlags, r *snapshot.DisasterRestore, out *restoreReport) error {
+	ahead := r.TimeAhead()
+	if f.ResetTime {
+		out.TimeReset = int64(ahead.Seconds())
+		return r.ResetTime()
+	}
+
+	if ahead != 0 {
+		c.Note(fmt.Sprintf("warning: the restored cluster's time will be %s ahead of this machine's clock; if the "+
+			"clock is right, add --reset-time, as docs/repair-time.md describes", ahead))
 	}
 	return nil
 }
@@ -135,6 +153,10 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 			"you are sure that you don't need it",
 	} {
 		c.Note(text)
+	}
+	if f.ResetTime {
+		c.Note("also rotate each issuer's key, or services that verify JWTs themselves will accept those that are " +
+			"dated in the future: signet issuer rotate NAME")
 	}
 	return nil
 }

@@ -22,7 +22,8 @@ type restoreReport struct {
 	Given      []int              `json:"shares_given"` // indexes of the valid unseal shares that were entered
 	Tombstones *restoreTombstones `json:"tombstones,omitzero"`
 	Accepted   bool               `json:"resurrection_accepted"`
-	Changes    any                `json:"changes,omitzero"` // the restore's changes; nil if the backup was not decrypted
+	TimeReset  int64              `json:"time_reset,omitzero"` // seconds by which the time is set back
+	Changes    any                `json:"changes,omitzero"`    // the restore's changes; nil if the backup was not decrypted
 	New        *restoredCluster   `json:"cluster,omitzero"`
 	Opened     bool               `json:"opened"` // whether the whole backup was decrypted
 
@@ -117,6 +118,10 @@ func restoreTable(r *restoreReport) func(io.Writer) error {
 	}
 
 	rows = append(rows, cli.Row{"tombstones", r.tombstonesText()})
+	if r.TimeReset != 0 {
+		text := fmt.Sprintf("set back by %s; Signet rejects all earlier JWTs", time.Duration(r.TimeReset)*time.Second)
+		rows = append(rows, cli.Row{"time", text})
+	}
 	rows = append(rows, r.table...)
 	if n := r.New; n != nil {
 		rows = append(rows,

@@ -167,7 +167,7 @@ function* ofAlarms(records, raisedHere, here, told) {
   }
 }
 
-function* ofThisNode({ node_id: id, reason, subcode, why }, seal) {
+function* ofThisNode({ node_id: id, reason, subcode, why, time_warning: timeWarning }, seal) {
   const noMajority = reason === "no_leader" &&
     !["wrong_clock", "removed"].includes(subcode); // the fault is then probably on other nodes
   if (reason) {
@@ -179,6 +179,11 @@ function* ofThisNode({ node_id: id, reason, subcode, why }, seal) {
     yield need(NOW, "Check the other voters and the network.",
       "A leader needs a quorum. Only if that is lost permanently, stop this node and preview a recovery.",
       { command: "signet operator recover --config /etc/signet/signet.hcl --preview" });
+  }
+  if (timeWarning) {
+    yield need(NOW, "The cluster's time is ahead of the clocks.",
+      `${capital(timeWarning)}. Check the clocks, and then follow docs/repair-time.md.`,
+      { command: atThisNode("status") });
   }
   if (seal?.seal_warning) {
     yield need(SOON, phrase`The seal token of ${named(id)} needs attention.`,
