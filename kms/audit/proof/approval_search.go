@@ -39,11 +39,16 @@ type signatureRecords struct {
 func (s *Service) locateSignatures(
 	ctx context.Context, r *approval.Request, digests []string,
 ) (locations map[string]wire.AuditReceiptRequest, gaps []string, err error) {
+	created := r.Created
+	if v := s.node.Replica.View(); v != nil {
+		created -= v.Ahead // audit records are dated by the wall clock
+	}
+
 	answers, err := s.askSignatures.AskAll(ctx, signatureQuery{
 		Key:     r.Key,
 		ID:      r.ID,
 		Digests: digests,
-		Since:   time.Unix(0, r.Created).Add(-clockMargin),
+		Since:   time.Unix(0, created).Add(-clockMargin),
 		Until:   time.Unix(0, r.Expires).Add(clockMargin),
 	})
 	if err != nil {
@@ -60,7 +65,7 @@ func (s *Service) locateSignatures(
 		switch {
 		case answer.Why != "":
 			gaps = append(gaps, fmt.Sprintf("the audit log of node %s couldn't be searched (%s)", id, answer.Why))
-		case answer.Member.Rejoined > r.Created:
+		case answer.Member.Rejoined > created:
 			gaps = append(gaps, fmt.Sprintf("node %s was replaced after the request was made", id))
 		case answer.Value.Gap != "":
 			gaps = append(gaps, fmt.Sprintf("on node %s, %s", id, answer.Value.Gap))

@@ -132,7 +132,9 @@ func TestJWTsAreDatedAndRevokedWhileTimeIsAhead(t *testing.T) {
 	createIssuer(n)
 	n.Must("sys/auth/own", object{"type": "jwt"})
 	n.Must("auth/own/config", object{"jwt_validation_pubkeys": issuerPEM(t, n), "bound_issuer": "https://acme.example"})
-	n.Must("auth/own/role/job", object{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "api://orders"})
+	n.Must("auth/own/role/job", object{
+		"role_type": "jwt", "user_claim": "sub", "bound_audiences": "api://orders", "bound_subject": "ann",
+	})
 	revokedEarlier := fixture.IssueJWT(n, "ann")
 	n.Must("jwt/revoke/acme", object{"token": revokedEarlier})
 	damageTime(n)
@@ -164,7 +166,7 @@ func TestJWTsAreDatedAndRevokedWhileTimeIsAhead(t *testing.T) {
 	n.Must("jwt/issuers/acme/profiles/user", object{"audience": []string{"api://fixture"}, "ttl": "1h"})
 	login := apitest.WantStatus(t, fixture.SampleGrant(n, "acme", "user", "shop"), 200)
 	form := fixture.SampleRefresh("shop", login.Text("data", "refresh_token"))
-	refreshed := apitest.WantStatus(t, fixture.PostForm(n, "jwt/token/acme", "", form), 200)
+	refreshed := apitest.WantStatus(t, fixture.PostForm(n, "/issuers/acme/token", "", form), 200)
 	wantDatedNow(t, refreshed.Text("access_token"))
 	if left := apitest.Number(t, refreshed, "expires_in"); left != 3600 {
 		t.Errorf("expires_in is %d, want 3600", left)
