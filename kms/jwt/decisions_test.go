@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -86,7 +87,7 @@ func TestIssuedBefore(t *testing.T) {
 		{`"sub":"no iat"`, 1000, true},
 		{`"sub":"no iat"`, 0, false},
 	} {
-		if got := issuedBefore(claimsWith(t, tc.fields), tc.revokedBefore); got != tc.want {
+		if got := new(IssuerView).issuedBefore(state.New(), claimsWith(t, tc.fields), tc.revokedBefore); got != tc.want {
 			t.Errorf("issuedBefore(%s, %d) = %t, want %t", tc.fields, tc.revokedBefore, got, tc.want)
 		}
 	}
