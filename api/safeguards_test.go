@@ -175,12 +175,14 @@ func TestDeclaredDryRunNeverWrites(t *testing.T) {
 	}
 }
 
-func TestUnusedBodyIsLimited(t *testing.T) {
+func TestLongUnusedBody(t *testing.T) {
 	t.Parallel()
 	root := resttest.Start(t).RecordAudit()
 
-	body := strings.Repeat(" ", 64<<10) + `{"dry_run":true}`
-	root.Post("sys/rotate", body).WantStatus(http.StatusRequestEntityTooLarge).WantNoWrite()
+	padding := strings.Repeat(" ", 100<<10)
+	root.Post("sys/rotate", padding+`{"dry_run":true}`).WantStatus(http.StatusBadRequest).WantNoWrite()
+	root.Post("sys/rotate", strings.Repeat(padding, 11)).WantStatus(http.StatusRequestEntityTooLarge).WantNoWrite()
+	root.Post("sys/rotate", padding+"{}").WantOK()
 }
 
 func TestRequestsThatAskForNoSafeguardStillWork(t *testing.T) {

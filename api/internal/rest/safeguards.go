@@ -1,10 +1,13 @@
 package rest
 
 import (
+	"bufio"
+	"bytes"
 	"io"
 	"net/http"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -196,6 +199,9 @@ func (rq *Request) checkUnusedBody() error {
 	if err != nil {
 		return err
 	}
+	if len(body) > maxUnusedBody {
+		return rq.checkLongUnusedBody(body)
+	}
 	if text, err := savedtext.Decode(body); err == nil {
 		body = text
 	}
@@ -210,27 +216,43 @@ func (rq *Request) checkUnusedBody() error {
 	return rq.rejectIgnored(safeguardsInPairs(string(body), nil)...)
 }
 
-// maxUnusedBody is the size limit, in bytes, of a body that the route doesn't decode.
+var dryRunPattern = regexp.MustCompile(`(?i)dry\PL?run`)
+
+// checkLongUnusedBody searches a body as plain text while it arrives, because it is too long to keep. start is the part
+// that has been read.
+func (rq *Request) checkLongUnusedBody(start []byte) error {
+	body := &io.LimitedReader{R: io.MultiReader(bytes.NewReader(start), rq.HTTP.Body), N: ControlBody + 1}
+	if dryRunPattern.MatchReader(bufio.NewReader(body)) {
+		return rq.rejectIgnored(dryRunSafeguard)
+	}
+	if body.N == 0 {
+		return bodyTooLarge(ControlBody)
+	}
+
+	rq.ClearReadDeadline()
+	return nil
+}
+
+// maxUnusedBody is how many bytes are kept of a body that the route doesn't decode.
 const maxUnusedBody = 64 << 10
 
-// readUnusedBody returns the body of a route that doesn't decode one, and keeps it for a retry. It doesn't draw on the
-// memory budgets, so that a busy node can still revoke a token or be sealed.
+// readUnusedBody returns the start of a body that the route doesn't decode, and keeps it for a retry. It doesn't draw
+// on the memory budgets, so that a busy node can still revoke a token or be sealed.
 func (rq *Request) readUnusedBody() ([]byte, error) {
-	if rq.bodyRead || !rq.hasBody() {
+	if rq.bodyRead || rq.unusedBody != nil || !rq.hasBody() {
 		return rq.unusedBody, nil
 	}
 
 	body, err := io.ReadAll(io.LimitReader(rq.HTTP.Body, maxUnusedBody+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, ErrBodyBroken
-	case len(body) > maxUnusedBody:
-		return nil, bodyTooLarge(maxUnusedBody)
 	}
 
 	rq.unusedBody = body
-	rq.bodyRead = true
-	rq.ClearReadDeadline()
+	if len(body) <= maxUnusedBody {
+		rq.bodyRead = true
+		rq.ClearReadDeadline()
+	}
 	return body, nil
 }
 
