@@ -20,6 +20,7 @@ const (
 // jumped far ahead of its boot clock. It is safe for concurrent use. See DESIGN.md, "A single voter's clock".
 type jumpGuard struct {
 	storedTime   atomic.Int64 // the replicated time, in Unix nanoseconds
+	storedAhead  atomic.Int64 // how far that time runs ahead of the wall clock, in nanoseconds
 	acceptedTime atomic.Int64 // the wall clock that was last accepted, in Unix nanoseconds
 
 	mu      sync.Mutex
@@ -27,9 +28,12 @@ type jumpGuard struct {
 	noticed lease.Instant // when the current jump was noticed, or 0
 }
 
-// NoteStoredTime tells a single voter the replicated time, in Unix nanoseconds. A clock that jumps to about that time
-// is being corrected, and is accepted immediately.
-func (l *Leases) NoteStoredTime(nanos int64) { l.jumps.storedTime.Store(nanos) }
+// NoteStoredTime tells a single voter the replicated time, and how far it runs ahead of the wall clock, in nanoseconds.
+// A clock that jumps to about that time is being corrected, and is accepted immediately.
+func (l *Leases) NoteStoredTime(nanos, ahead int64) {
+	l.jumps.storedAhead.Store(ahead)
+	l.jumps.storedTime.Store(nanos)
+}
 
 // jumpProblem explains why a single voter must not use this reading of its wall clock yet, or returns "".
 func (l *Leases) jumpProblem(now time.Time) string {
@@ -52,8 +56,10 @@ func (g *jumpGuard) accept(r clockReading) {
 // problem explains why the wall clock must not be used yet, or returns "". Every request of a single node calls it,
 // so it normally neither locks nor reads the boot clock.
 func (g *jumpGuard) problem(wall time.Time, boot func() lease.Instant) string {
-	latestKnown := time.Unix(0, max(g.storedTime.Load(), g.acceptedTime.Load()))
-	if wall.Sub(latestKnown) <= largeJump {
+	stored := g.storedTime.Load()
+	latestKnown := time.Unix(0, max(stored-g.storedAhead.Load(), g.acceptedTime.Load()))
+	isCorrection := wall.Sub(time.Unix(0, stored)).Abs() <= largeJump
+	if wall.Sub(latestKnown) <= largeJump || isCorrection {
 		return ""
 	}
 

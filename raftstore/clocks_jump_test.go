@@ -40,6 +40,20 @@ func TestWhichJumpsASingleVoterHolds(t *testing.T) {
 	}
 }
 
+// While replicated time runs ahead, a jump that stays short of it would count as elapsed time.
+func TestJumpsWhileTheStoredTimeRunsAhead(t *testing.T) {
+	t.Parallel()
+	for jump, held := range map[time.Duration]bool{time.Hour: false, year / 3: true, year: false, 2 * year: true} {
+		l := &Leases{}
+		l.jumps.accept(readingAt(time.Minute, 0))
+		l.NoteStoredTime(readingAt(time.Minute, year).wall.UnixNano(), int64(year))
+
+		if problem := l.jumps.problemAt(readingAt(2*time.Minute, jump)); (problem != "") != held {
+			t.Errorf("a jump of %v has the problem %q, but should be held: %t", jump, problem, held)
+		}
+	}
+}
+
 func TestAHeldJumpIsAcceptedAfterTenMinutes(t *testing.T) {
 	t.Parallel()
 	g := &jumpGuard{}

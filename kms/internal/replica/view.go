@@ -83,7 +83,7 @@ func (r *Replica) publish(st *state.State) {
 	if regressed {
 		r.store.Leases().StopServing()
 	}
-	r.store.Leases().NoteStoredTime(st.Time)
+	r.store.Leases().NoteStoredTime(st.Time, st.Ahead)
 	r.view.Store(next)
 	if regressed {
 		r.store.Leases().Serve(r.StateIndex, r.AwaitIndex)
