@@ -80,6 +80,13 @@ func (s *Table) aheadSince(wall, ahead int64) int64 {
 
 // RecordAhead stores the distance that a command carries beside its timestamp. Call it before Begin.
 func (tx *Txn) RecordAhead(at, ahead int64) {
+	// Commands that are in flight together measure a new distance separately. Only the first one counts, because a
+	// change makes JWTs expire early. A real change is at least half of MaxLag.
+	measuredAgain := ahead != 0 && max(ahead-tx.Ahead, tx.Ahead-ahead) < MaxLag/4
+	if measuredAgain {
+		return
+	}
+
 	tx.AheadSince = tx.aheadSince(at-ahead, ahead)
 	tx.Ahead = ahead
 }

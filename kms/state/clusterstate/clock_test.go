@@ -9,6 +9,23 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
+func TestADistanceThatIsMeasuredTwiceChangesOnce(t *testing.T) {
+	t.Parallel()
+	const at, day = int64(1_790_000_000 * time.Second), int64(24 * time.Hour)
+	tx := &Txn{Table: &Table{Time: at, Leapt: at}}
+
+	tx.RecordAhead(at, day)
+	first := *tx.Table
+	tx.RecordAhead(at, day-int64(time.Second))
+
+	if tx.Ahead != day {
+		t.Errorf("the distance is %d, want %d", tx.Ahead, day)
+	}
+	if tx.AheadSince != first.AheadSince {
+		t.Errorf("AheadSince moved from %d to %d", first.AheadSince, tx.AheadSince)
+	}
+}
+
 func TestClockAt(t *testing.T) {
 	t.Parallel()
 	const (
