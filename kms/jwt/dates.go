@@ -105,15 +105,20 @@ func (d *dating) newJTI(kind jose.Kind) string {
 	return jose.NewJTI(kind, &id)
 }
 
+// randomPartOf returns the 16 bytes in a jti, or nil if the jti doesn't have the form that Signet gives it.
+func randomPartOf(jti string) []byte {
+	kind := (&jose.Claims{JTI: jti}).Kind()
+	id, err := base64.RawURLEncoding.DecodeString(jti[len(kind):])
+	if err != nil || len(id) != 16 {
+		return nil
+	}
+	return id
+}
+
 // hasStamp reports whether the random part of a jti has a stamp at the given position.
 func hasStamp(jti string, at int, stamp []byte) bool {
-	start := len(jti) - base64.RawURLEncoding.EncodedLen(16)
-	if start < 0 {
-		return false
-	}
-
-	id, err := base64.RawURLEncoding.DecodeString(jti[start:])
-	return err == nil && len(id) == 16 && bytes.HasPrefix(id[at:], stamp)
+	id := randomPartOf(jti)
+	return id != nil && bytes.HasPrefix(id[at:], stamp)
 }
 
 // aheadOf returns the seconds to add to a token's dates to get replicated time. It is 0 unless Signet issued the token
@@ -151,6 +156,11 @@ func (i *IssuerView) predatesReset(st *state.State, claims *jose.Claims) bool {
 		return claims.IssuedAt.Unix() < reset.At
 	case i.foreign != nil:
 		return claims.Expires.Unix() <= reset.At+i.foreign.Rules.MaxTTL+issuerstate.IssuedLeeway
+	}
+
+	signedElsewhere := claims.IssuedAt.Set() && randomPartOf(claims.JTI) == nil // with a key that was imported
+	if signedElsewhere && !i.Outbound {
+		return claims.IssuedAt.Unix() < reset.At
 	}
 	return claims.IssuedAt.Unix() < reset.Reached && !hasStamp(claims.JTI, resetStampAt, resetStamp(reset))
 }
