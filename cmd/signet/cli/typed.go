@@ -39,7 +39,10 @@ func (c *Env) Typed() bool {
 // startedAtPrompt reports whether the parent process, whose arguments are given, is an interactive shell that started
 // this program directly. launched is the value of $_.
 func startedAtPrompt(parent []string, launched, program string) bool {
-	if len(parent) == 0 || runsScript(parent[1:]) {
+	if len(parent) == 0 {
+		return false
+	}
+	if runsScript(parent[1:]) && !asksForJobControl(parent[1:]) {
 		return false
 	}
 
@@ -52,6 +55,15 @@ func startedAtPrompt(parent []string, launched, program string) bool {
 		return true
 	}
 	return false
+}
+
+// asksForJobControl reports whether a shell was told to run the text after -c as it runs typed commands. No wrapper such
+// as ssh or docker does that by itself.
+func asksForJobControl(args []string) bool {
+	if len(args) < 2 {
+		return false
+	}
+	return args[0] == "-mc" || (args[0] == "-c" && strings.HasPrefix(args[1], "set -m"))
 }
 
 // runsScript reports whether a shell's arguments include a script, either as a file or as the text after -c.

@@ -17,6 +17,7 @@ func TestStartedAtPrompt(t *testing.T) {
 		{"/bin/bash --init-file editor.sh", direct, true},
 		{"fish", "", true},
 		{"sh -i", "", true},
+		{"bash -mc signet", direct, true},
 
 		{"", direct, false},
 		{"-bash", "./entrypoint.sh", false},
