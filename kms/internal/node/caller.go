@@ -117,7 +117,7 @@ func (n *Node) Authenticate(c *Call, token string) error {
 // If the token or secret id has a use limit, Reauthenticate consumes one use per request. Consuming
 // a use is a replicated write, so the errors of a write and *errs.Limited are also possible.
 func (n *Node) Reauthenticate(c *Call) error {
-	if c.isSeal() { // a seal has no body to wait for, and AdmitSeal consumes the use
+	if c.isSeal() { // AdmitSeal checks the caller again, and consumes the use
 		return nil
 	}
 	if c.Token == nil { // the call is unauthenticated, or is the node's own background work

@@ -77,13 +77,30 @@ func (n *Node) tokenTime(c *Call) int64 {
 	return max(c.View.Time, 1) // at time 0, the lookup would also find exhausted tokens
 }
 
+// recheckSealer rejects a token that was revoked while the request's body was arriving (invariant 7).
+func (n *Node) recheckSealer(c *Call) error {
+	latest := n.Replica.View()
+	if c.Token == nil || latest == nil || n.Replica.CheckClock() != nil {
+		return nil
+	}
+
+	_, _, err := n.callerIn(latest, c)
+	return err
+}
+
 // AdmitSeal is Admit for a seal, whose caller needs the update and sudo capabilities. It consumes one use of a
 // limited-use token if the cluster can commit that promptly. The audit record says if it couldn't, or if the node had
 // no lease.
 func (n *Node) AdmitSeal(c *Call) (*gate.Admission, error) {
 	leased := n.Store.Leases().Held()
-	limitedUses := c.Token != nil && c.Token.Uses != 0
+	if leased {
+		if err := n.recheckSealer(c); err != nil {
+			n.Reject(c.Origin, c, err)
+			return nil, err
+		}
+	}
 
+	limitedUses := c.Token != nil && c.Token.Uses != 0
 	var useErr error
 	if limitedUses && leased {
 		useErr = n.countUseWithin(c, sealUseTimeout)

@@ -56,3 +56,19 @@ func TestSealDoesNotWaitForAHungCheckpoint(t *testing.T) {
 		t.Error("the node isn't sealed")
 	}
 }
+
+func TestSealIsDeniedIfTheTokenWasRevokedDuringTheRequest(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	token, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}})
+
+	c := n.Call(token, "POST", "sys/seal")
+	n.Succeeds(n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke"), auth.TokenRef{Token: token}, false))
+
+	if err := n.Sealing.Seal(c); !errors.Is(err, errs.InvalidToken) {
+		t.Errorf("got %v, want an invalid token", err)
+	}
+	if n.Sealing.Sealed() {
+		t.Error("the node was sealed")
+	}
+}
