@@ -37,7 +37,7 @@ func CheckPEM(c *node.Call, field string, values ...string) error {
 		case minor:
 			c.WarnMinor(field + ": " + item + warning)
 		case warning != "":
-			c.Warn(field + ": " + item + warning)
+			c.WarnAs(errs.NeedsAction, field+": "+item+warning)
 		}
 	}
 	return nil
