@@ -170,6 +170,7 @@ func TestDeclaredDryRunNeverWrites(t *testing.T) {
 		"jwt/issuers/new":               `{"issuer":"https://a.example","import":{"dry_run":true}}`,
 		"jwt/issuers/acme":              `{"leeway":1,"import":{"dry_run":true}}`,
 		"jwt/rotate/acme":               `{"import":{"dry_run":true}}`,
+		"sys/mounts/new":                `{"type":"transit","options":{"dry_run":"true"}}`,
 	} {
 		root.Post(path, body).WantStatus(http.StatusBadRequest).WantNoWrite()
 	}

@@ -117,6 +117,8 @@ func (g *IgnoredFields) searchObject(dec *jsontext.Decoder, t reflect.Type) erro
 			}
 		case field == nil && namesUserData(name):
 			err = dec.SkipValue()
+		case name == "options": // a map of settings, not the user's own data
+			err = g.search(dec, nil)
 		default:
 			err = g.search(dec, field)
 		}
