@@ -39,7 +39,8 @@ type Leases struct {
 
 	leader *leaseLeader // nil unless this node is granting leases
 
-	datedUntil int64 // latest timestamp that a node may have derived from an outdated reading of the leader's clock
+	datedUntil      int64 // latest timestamp that a node may have derived from an outdated reading of the leader's clock
+	datedBeforeStep int64 // like datedUntil, for readings from before a large step back
 
 	leaderIndex atomic.Uint64          // the leader's state index as of the last renewal
 	resumeIndex atomic.Uint64          // the same, as of the renewal that ended the last time without a lease

@@ -50,14 +50,15 @@ func (l *Leases) LeaderTime() (int64, error) {
 
 // DatedUntil returns an upper bound, in Unix nanoseconds, on the timestamps that nodes may have
 // derived from outdated readings of the leader's clock. A reading becomes outdated when the leader
-// changes or its clock is set back.
-func (l *Leases) DatedUntil() int64 {
+// changes or its clock is set back. A step back by more than largeStep has a bound of its own, beforeStep, which
+// would otherwise hide every later one.
+func (l *Leases) DatedUntil() (recent, beforeStep int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.leader != nil {
 		l.compareClock(l.ownClock(l.leader.term))
 	}
-	return l.datedUntil
+	return l.datedUntil, l.datedBeforeStep
 }
 
 // ownClock reads this node's wall clock. The node must be the leader of the given term.
@@ -74,6 +75,9 @@ const clockSlack = 50 * time.Millisecond
 // clock went back. Nodes may keep deriving timestamps from the old reading until their leases
 // expire, and the bound must cover those timestamps. The caller must hold l.mu.
 func (l *Leases) compareClock(c *leaderClock) {
+	l.setAsideLargeStep(c.wall)
+	defer l.setAsideLargeStep(c.wall)
+
 	old := l.lastClock.Load()
 	over := c.received + lease.Instant(lease.Booking)
 	most := c.wall + int64(2*MaxClockOffset+lease.Booking) // latest time that another leader's clock can show when its leases end
@@ -85,4 +89,17 @@ func (l *Leases) compareClock(c *leaderClock) {
 	case c.wall < old.earliest(c.sent)-int64(clockSlack):
 		l.datedUntil = max(l.datedUntil, old.latest(over))
 	}
+}
+
+// largeStep is the backward step of the clock beyond which replicated time runs ahead of it.
+const largeStep = 10 * time.Minute
+
+// setAsideLargeStep moves a bound that stems from a large step out of l.datedUntil. The caller must hold l.mu.
+func (l *Leases) setAsideLargeStep(wall int64) {
+	if wall == 0 || l.datedUntil-wall <= int64(largeStep) {
+		return
+	}
+
+	l.datedBeforeStep = max(l.datedBeforeStep, l.datedUntil)
+	l.datedUntil = 0
 }

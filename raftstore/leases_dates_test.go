@@ -33,8 +33,30 @@ func TestDatedUntilBoundsEarlierTimestamps(t *testing.T) {
 		l := &Leases{}
 		l.lastClock.Store(c.old)
 		l.compareClock(c.now)
-		if got := l.datedUntil; got < c.least*second || got > c.most*second {
+		if got := max(l.datedUntil, l.datedBeforeStep); got < c.least*second || got > c.most*second {
 			t.Errorf("%s: dated until %v, want %d to %d s", name, time.Duration(got), c.least, c.most)
 		}
+	}
+}
+
+func TestALargeStepBackHidesNoLaterBound(t *testing.T) {
+	t.Parallel()
+	const second = int64(time.Second)
+	l := &Leases{}
+	for _, c := range []*leaderClock{
+		{term: 3, wall: 9000 * second},
+		{term: 3, wall: 1000 * second},
+		{term: 4, wall: 997 * second},
+	} {
+		l.compareClock(c)
+		l.lastClock.Store(c)
+	}
+
+	recent, beforeStep := l.DatedUntil()
+	if got := recent / second; got != 1002 {
+		t.Errorf("the recent bound is %d s, want 1002", got)
+	}
+	if got := beforeStep / second; got < 9000 {
+		t.Errorf("the bound from before the step is %d s, want at least 9000", got)
 	}
 }

@@ -232,11 +232,10 @@ func (p *Proposer) datedUntilNow(cmd state.Command, wall int64, at clusterstate.
 	if !ok || p.replica.levelAllows(d.DatedUntil(1)) != nil {
 		return cmd
 	}
-	until := p.store.Leases().DatedUntil()
-	// After a larger step of the clock, the distance has changed, so it no longer applies to those tokens.
-	if until-wall <= clusterstate.MaxLag+int64(time.Minute) {
-		until += at.Ahead
-	}
+
+	// A large step changed the distance, so the distance doesn't apply to the tokens from before that step.
+	recent, beforeStep := p.store.Leases().DatedUntil()
+	until := max(recent+at.Ahead, beforeStep)
 	if until <= wall+at.Ahead {
 		return cmd
 	}
