@@ -116,6 +116,17 @@ func TestChecksOfTheIDToken(t *testing.T) {
 	}
 }
 
+func TestMaxAgeWhileTimeIsAhead(t *testing.T) {
+	m := newMethod(t)
+	m.AdvanceTime(365 * 24 * time.Hour)
+	m.role("person", personRole(), object{"max_age": "1h"})
+
+	m.want("a new login", m.callback(m.consent()), "", "")
+
+	m.issuer.SetPerson(object{"auth_time": time.Now().Add(-2 * time.Hour).Unix()}, nil)
+	m.want("an old login", m.callback(m.consent()), "max_age", "")
+}
+
 func TestCallbackNeedsItsInitiator(t *testing.T) {
 	m := newMethod(t)
 	m.role("person", personRole())
