@@ -149,7 +149,7 @@ func (s *Service) backUpIfDue(ctx context.Context, now time.Time) {
 // that the status recovers even if that key has since been deleted.
 func (s *Service) needsInterimBackup() bool {
 	unsaved, _ := s.unsavedKeys()
-	return unsaved > 0 || s.attempts.isFailing()
+	return unsaved > 0 || s.barrierKeyIsUnsaved() || s.attempts.isFailing()
 }
 
 // attemptBackup runs scheduledBackup, records its outcome, and reports whether the directory now has a current backup.

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -48,8 +49,14 @@ func eachKeyMaterial(st *state.State, visit func(*keystate.Key, keyMaterial)) {
 	})
 }
 
+// barrierKeyOf identifies the barrier's newest key, which changes with every rekey. The new shares can't open an older
+// backup without newer tombstones.
+func barrierKeyOf(st *state.State) keyMaterial {
+	return keyMaterial{kid: fmt.Sprint("barrier ", st.Term)}
+}
+
 func keysOf(st *state.State) savedKeys {
-	saved := savedKeys{}
+	saved := savedKeys{barrierKeyOf(st): true}
 	eachKeyMaterial(st, func(_ *keystate.Key, m keyMaterial) { saved[m] = true })
 	return saved
 }
@@ -78,6 +85,12 @@ func (s *Service) unsavedKeys() (count int, listed []wire.UnsavedKeyVersion) {
 		}
 	})
 	return count, listed
+}
+
+// barrierKeyIsUnsaved reports whether the newest backup is from before a rekey or a rotation of the barrier key.
+func (s *Service) barrierKeyIsUnsaved() bool {
+	view := s.replica.View()
+	return view != nil && !s.attempts.savedKeys()[barrierKeyOf(view.State)]
 }
 
 // readSavedKeys returns the key material in this cluster's newest backup in dir. If that backup is damaged or has no

@@ -147,6 +147,18 @@ func TestOtherChangesWaitForTheRegularBackup(t *testing.T) {
 	n.wantFiles(2, 0)
 }
 
+func TestANewBarrierKeyIsBackedUpSoon(t *testing.T) {
+	t.Parallel()
+	n := newScheduledNode(t)
+	n.after(soon)
+	n.wantFiles(1, 0)
+
+	_, err := n.Sealing.RotateBarrierKey(t.Context(), n.RootCall("sys/rotate"))
+	n.Succeeds(err)
+	n.after(soon)
+	n.wantFiles(1, 1)
+}
+
 func TestBurstOfKeysKeepsOlderBackups(t *testing.T) {
 	t.Parallel()
 	n := newScheduledNode(t)

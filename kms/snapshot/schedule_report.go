@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/detach"
 )
@@ -207,6 +208,9 @@ func listBackups(dir, clusterID, nodeID string) (files []reportedFile) {
 	return files
 }
 
+// isMisdated reports whether a backup's date comes from a clock that was too fast, and has since been corrected.
+func isMisdated(date, now time.Time) bool { return date.Sub(now) > clusterstate.MaxLag }
+
 // mergeReports combines the nodes' reports. Only the leader's schedule and last attempt decide the
 // status, while the backups of earlier leaders still count.
 func mergeReports(reports []scheduleReport, leader string, now time.Time) *wire.ScheduledSnapshots {
@@ -224,7 +228,7 @@ func mergeReports(reports []scheduleReport, leader string, now time.Time) *wire.
 			if _, seen := files[id]; !seen || f.Writer == r.Schedule.NodeID {
 				files[id] = f
 			}
-			if f.CurrentAt.After(out.CurrentAt) {
+			if f.CurrentAt.After(out.CurrentAt) && !isMisdated(f.CurrentAt, now) {
 				out.CurrentAt = f.CurrentAt
 			}
 		}
@@ -233,6 +237,9 @@ func mergeReports(reports []scheduleReport, leader string, now time.Time) *wire.
 		out.Snapshots = append(out.Snapshots, f.Snapshot)
 	}
 	slices.SortFunc(out.Snapshots, func(a, b wire.ScheduledSnapshot) int {
+		if isMisdated(a.Time, now) != isMisdated(b.Time, now) {
+			return a.Time.Compare(b.Time) // the misdated one is older
+		}
 		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.Index, a.Index), cmp.Compare(a.NodeID, b.NodeID))
 	})
 	slices.SortStableFunc(out.Failures, func(a, b wire.SnapshotFailure) int { return b.Time.Compare(a.Time) })

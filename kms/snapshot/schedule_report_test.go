@@ -53,6 +53,23 @@ func TestFilesOfASharedDirectoryAreListedOnce(t *testing.T) {
 	}
 }
 
+func TestABackupFromAFastClockIsNotTheLatest(t *testing.T) {
+	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	report := scheduleReport{Schedule: wire.SnapshotSchedule{NodeID: "a", Answered: true, Every: 3600}}
+	for path, date := range map[string]time.Time{"misdated": now.AddDate(1, 0, 0), "right": now.AddDate(0, 0, -1)} {
+		file := reportedFile{Snapshot: wire.ScheduledSnapshot{Path: path, Time: date}, CurrentAt: date}
+		report.Files = append(report.Files, file)
+	}
+
+	out := mergeReports([]scheduleReport{report}, "a", now)
+	if out.Latest.Path != "right" {
+		t.Errorf("the latest backup is the %s one", out.Latest.Path)
+	}
+	if out.Status != wire.ScheduleOverdue {
+		t.Errorf("the status is %s, want overdue", out.Status)
+	}
+}
+
 func TestFailuresAreBounded(t *testing.T) {
 	var a attempts
 	for range maxFailures {
