@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/pgp"
@@ -50,6 +51,9 @@ func (s *Service) SetOpenPGP(ctx context.Context, c *node.Call, ref KeyRef, req 
 		}
 		cert, revocation, err := parseOpenPGP(req)
 		if err != nil {
+			return nil, err
+		}
+		if err := checkNotMisdated(c, k, cert); err != nil {
 			return nil, err
 		}
 		a.Note("openpgp_fingerprint", pgp.Fingerprint(cert.PrimaryKey))
@@ -113,6 +117,19 @@ func parseOpenPGP(req wire.OpenPGPRequest) (cert *pgp.Certificate, revocation []
 		}
 	}
 	return cert, revocation, nil
+}
+
+// checkNotMisdated rejects a new certificate that took its date from a version that was created while the cluster's
+// time is ahead. That date is part of the fingerprint, so it couldn't be repaired.
+func checkNotMisdated(c *node.Call, k *keystate.Key, cert *pgp.Certificate) error {
+	ahead := cert.PrimaryKey.CreationTime.Sub(c.OutsideNow())
+	isStored := slices.ContainsFunc(c.View.OpenPGPVersions(k), func(v *keystate.KeyVersion) bool {
+		return v.OpenPGP.Fingerprint == pgp.Fingerprint(cert.PrimaryKey)
+	})
+	if c.View.Clock().Ahead == 0 || ahead <= clusterstate.MaxLag || isStored {
+		return nil
+	}
+	return badOpenPGP("it is dated in the future, because the cluster's time is ahead; see docs/repair-time.md")
 }
 
 func badOpenPGP(format string, args ...any) error {

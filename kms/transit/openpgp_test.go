@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
@@ -199,4 +200,19 @@ func TestOpenPGPKeepsASubkeysRenewal(t *testing.T) {
 
 	n.Succeeds(n.setOpenPGP("k", pgp.WithRevocation(outdated, n.revocation(*e)), nil))
 	n.wantOpenPGP(0, 1)
+}
+
+func TestOpenPGPRejectsTheDateOfATimeThatIsAhead(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	n := newVaultRoad(t)
+	n.AdvanceTime(year)
+
+	nextYear := func() time.Time { return time.Now().Add(year) }
+	misdated, err := openpgp.NewEntity("Releases", "", "", &packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: nextYear})
+	n.Succeeds(err)
+	right := n.entity(0)
+	n.importOpenPGP("k", misdated.PrimaryKey, right.PrimaryKey)
+
+	n.wantError(n.setOpenPGP("k", n.packets(misdated), nil), errs.BadRequest, "dated in the future")
+	n.Succeeds(n.setOpenPGP("k", n.packets(right), nil))
 }
