@@ -37,9 +37,10 @@ func (r *Replica) timestamp() (int64, error) {
 // awaitClockComparison waits until this leader has read enough clocks to judge its own. After an election or a jump of
 // the clock, that takes one lease renewal. If the wait ends early, timestamp rejects the write.
 func (p *Proposer) awaitClockComparison(ctx context.Context) {
-	p.replica.Await(ctx, electionTimeout, func() bool {
-		return p.replica.CompareClocks(clock.Now()).Decided || !p.Leading()
-	})
+	decided := func() bool { return p.replica.CompareClocks(clock.Now()).Decided || !p.Leading() }
+	if !decided() { // every write comes here, and only a wait needs a timer
+		p.replica.Await(ctx, electionTimeout, decided)
+	}
 }
 
 // CheckedNow returns the current time in Unix nanoseconds. If the local clock has jumped, it pauses irreversible work;
