@@ -35,7 +35,8 @@ var (
 	// unread matches tests, and files that aren't ours.
 	unread = regexp.MustCompile(`(?:^|/)(?:\.\w+|dist|node_modules|vendor|testdata|resttest)$|^test$|_test\.go$`)
 	// otherProgram matches a text whose flags may be those of another program.
-	otherProgram = regexp.MustCompile(`\b(?:gpg|curl|kubectl|setpriv|signet-seal-\w+|signet-kube|kube-apiserver|setcap|systemctl)\b`)
+	otherProgram = regexp.MustCompile(`\b(?:gpg|curl|kubectl|setpriv|signet-seal-\w+|signet-kube|kube-apiserver|setcap|systemctl)\b|` +
+		`^--(?:rcfile|init-file)$`)
 )
 
 // Messages, help texts, the console, alerts, and packaged files must suggest only commands and flags that exist.

@@ -219,7 +219,7 @@ func TestRenewalJudgesTheCertificateAgain(t *testing.T) {
 			f.wantRenewal(`"certificate"`, token, chain)
 			f.role("web", f.ca.PEM(), "allowed_common_names", "db")
 			f.wantRenewal(`"allowed_common_names"`, token, chain)
-			f.AdvanceTime(25 * time.Hour)
+			f.PassTime(25 * time.Hour)
 			f.wantRenewal(`"validity"`, token, chain)
 		})
 	}

@@ -122,7 +122,7 @@ func TestRenewalEndsWithTheJWTOrTheRule(t *testing.T) {
 		t.Errorf("after a restore: %v", err)
 	}
 	f.must(f.writeRole(nil))
-	f.AdvanceTime(2 * time.Hour)
+	f.PassTime(2 * time.Hour)
 	if err := f.renew(token); !errors.Is(err, errs.TokenNotRenewable) || !strings.Contains(err.Error(), "has expired; log in again") ||
 		!f.Authenticates(token) {
 		t.Errorf("after the JWT has expired: %v", err)

@@ -120,6 +120,17 @@ func (n *Node) AdvanceTime(d time.Duration) {
 	}
 }
 
+// PassTime is like AdvanceTime, but takes small steps. The node then trusts its state rather than the wall clock, so
+// that certificates and other issuers' JWTs expire too.
+func (n *Node) PassTime(d time.Duration) {
+	n.T.Helper()
+	const step = clusterstate.Leap - time.Minute
+	for passed := step; passed < d; passed += step {
+		n.AdvanceTime(passed)
+	}
+	n.AdvanceTime(d)
+}
+
 // Succeeds stops the test if err is not nil.
 func (n *Node) Succeeds(err error) {
 	n.T.Helper()

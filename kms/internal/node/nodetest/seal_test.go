@@ -60,10 +60,11 @@ func TestSealDoesNotWaitForAHungCheckpoint(t *testing.T) {
 func TestSealIsDeniedIfTheTokenWasRevokedDuringTheRequest(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	token, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}})
+	token, info := n.Token(auth.TokenRequest{Policies: []string{"root"}})
 
 	c := n.Call(token, "POST", "sys/seal")
-	n.Succeeds(n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke"), auth.TokenRef{Token: token}, false))
+	revocation := n.RootCall("auth/token/revoke-accessor")
+	n.Succeeds(n.Auth.RevokeToken(t.Context(), revocation, auth.TokenRef{Accessor: info.Accessor}, false))
 
 	if err := n.Sealing.Seal(c); !errors.Is(err, errs.InvalidToken) {
 		t.Errorf("got %v, want an invalid token", err)
