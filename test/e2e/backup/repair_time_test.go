@@ -52,17 +52,6 @@ func issuerPEM(t *testing.T, n *apitest.Node) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }
 
-func wantDatedNow(t *testing.T, token string) {
-	t.Helper()
-	var claims struct {
-		IssuedAt int64 `json:"iat"`
-	}
-	apitest.NoError(t, json.Unmarshal(fixture.TokenPart(t, token, 1), &claims))
-	if off := time.Until(time.Unix(claims.IssuedAt, 0)); off.Abs() > 5*time.Minute {
-		t.Errorf("the JWT is misdated by %s", off)
-	}
-}
-
 // signet runs a command as the node's root, and returns everything that it printed.
 func signet(t *testing.T, n *apitest.Node, args ...string) string {
 	t.Helper()
@@ -146,7 +135,7 @@ func TestJWTsAreDatedAndRevokedWhileTimeIsAhead(t *testing.T) {
 		t.Error("a JWT that was revoked before the leap logs in")
 	}
 
-	wantDatedNow(t, byToken)
+	fixture.WantDatedNow(t, byToken)
 	fixture.WantInactiveReason(t, n, "acme", byToken, "")
 	apitest.WantStatus(t, n.Post("auth/own/login", "", object{"role": "job", "jwt": byToken}), 200)
 
@@ -167,7 +156,7 @@ func TestJWTsAreDatedAndRevokedWhileTimeIsAhead(t *testing.T) {
 	login := apitest.WantStatus(t, fixture.SampleGrant(n, "acme", "user", "shop"), 200)
 	form := fixture.SampleRefresh("shop", login.Text("data", "refresh_token"))
 	refreshed := apitest.WantStatus(t, fixture.PostForm(n, "/issuers/acme/token", "", form), 200)
-	wantDatedNow(t, refreshed.Text("access_token"))
+	fixture.WantDatedNow(t, refreshed.Text("access_token"))
 	if left := apitest.Number(t, refreshed, "expires_in"); left != 3600 {
 		t.Errorf("expires_in is %d, want 3600", left)
 	}
@@ -221,7 +210,7 @@ func TestRepairTime(t *testing.T) {
 	fixture.WantInactiveReason(t, n, "acme", revokedEarlier, "revoked")
 	fixture.WantInactiveReason(t, n, "acme", revokedLater, "revoked")
 	fresh := fixture.IssueJWT(n, "bob")
-	wantDatedNow(t, fresh)
+	fixture.WantDatedNow(t, fresh)
 	fixture.WantInactiveReason(t, n, "acme", fresh, "")
 
 	restartWithClock(n, year+10*time.Minute)
