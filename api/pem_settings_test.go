@@ -3,6 +3,7 @@ package api_test
 import (
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -41,7 +42,11 @@ func TestCommentsInStoredPEM(t *testing.T) {
 
 		write(commentOut(old) + current).WantOK().WantBodyOmits("OpenSSL")
 		root.Get(c.path).WantOK().WantBodyOmits("# -----BEGIN")
-		write("; " + old + current).WantOK().WantWarning("OpenSSL may skip it")
+		repaired := write("; " + old + current).WantOK()
+		warnings := fmt.Sprint(repaired.Warnings(), repaired.Header().Values(wire.HeaderWarning))
+		if !strings.Contains(warnings, "OpenSSL may skip it") {
+			t.Errorf("%s: the warnings don't mention the repaired block: %s", c.field, warnings)
+		}
 
 		write(commentOut(old)).WantError(http.StatusBadRequest, wire.BadRequest, c.field)
 		write("# old: "+old+current).WantError(http.StatusBadRequest, wire.BadRequest, c.field).WantMessage("comment")

@@ -59,8 +59,10 @@ func decodeJSON(body []byte, into any, own bool, resetValues map[string]any) (ig
 		return ignored, errTooDeep
 	}
 	err = unmarshal(body, into, strictJSON, own)
-	if !own && (errors.Is(err, json.ErrUnknownName) || errors.Is(err, jsontext.ErrDuplicateName)) {
-		// The body has unknown or repeated fields. Decode it again, and collect what that ignores.
+	hasOddNames := errors.Is(err, json.ErrUnknownName) || errors.Is(err, jsontext.ErrDuplicateName)
+	hasOptions := err == nil && bytes.Contains(body, []byte(`"options"`)) // a map, which accepts any name
+	if !own && (hasOddNames || hasOptions) {
+		// The body may have unknown or repeated fields. Decode it again, and collect what that ignores.
 		// Such requests are rare, so the extra work is acceptable.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
