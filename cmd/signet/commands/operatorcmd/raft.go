@@ -2,6 +2,8 @@ package operatorcmd
 
 import (
 	"context"
+	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -59,9 +61,24 @@ or can't reach the leader, a warning gives the address and the error.
 		err = c.Print(out, cli.Columns(rows...))
 		for _, s := range out.Servers {
 			warnAboutNode(c, s.NodeID, s.Error)
+			warnAboutNode(c, s.NodeID, clockProblem(s))
 		}
 		return err
 	})
+}
+
+// clockProblem describes a clock that keeps its node from handling requests, or returns "".
+func clockProblem(s wire.RaftServer) string {
+	const maxOffset = 5 * time.Second // as in the server
+	if s.ClockOffsetMs == nil {
+		return ""
+	}
+
+	offset := time.Duration(*s.ClockOffsetMs) * time.Millisecond
+	if offset.Abs() <= maxOffset {
+		return ""
+	}
+	return fmt.Sprintf("its clock is %s off the other nodes; correct its clock", offset.Abs().Round(time.Second))
 }
 
 // warnAboutNode prints a node's network problem, if it has one, to standard error.
