@@ -155,12 +155,10 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 		p.numbering.Unlock()
 		return machine.Applied{}, err
 	}
-	v := p.replica.View()
-	if v == nil {
-		p.numbering.Unlock()
-		return machine.Applied{}, errs.Sealed
+	at := clusterstate.Clock{Now: now}
+	if v := p.replica.View(); v != nil {
+		at = v.ClockAt(now)
 	}
-	at := v.ClockAt(now)
 	numbered.Command = p.datedUntilNow(n.Command, now, at)
 	p.numbering.seq++ // an error below skips this sequence number, which is harmless
 	numbered.Epoch, numbered.Seq, numbered.At = p.numbering.epoch, p.numbering.seq, at.Now

@@ -22,10 +22,10 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
+	before := n.LastChange()
 	var report atomic.Pointer[raftstore.ClockReport]
 	report.Store(&raftstore.ClockReport{Decided: true, Problem: "its clock is wrong"})
 	n.Core.Replica.CompareClocks = func(time.Time) raftstore.ClockReport { return *report.Load() }
-	before := n.LastChange()
 
 	_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref)
 	if !errors.Is(err, errs.NoLeader) {
@@ -43,11 +43,11 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	if errs.Subcode(err) != wire.SubcodeWrongClock {
 		t.Errorf("a write without a comparison: got %v, want wrong_clock", err)
 	}
+
+	report.Store(&raftstore.ClockReport{Decided: true})
 	if after := n.LastChange(); after != before {
 		t.Errorf("the state changed from %d to %d", before, after)
 	}
-
-	report.Store(&raftstore.ClockReport{Decided: true})
 	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil {
 		t.Errorf("a write with a right clock: %v", err)
 	}
