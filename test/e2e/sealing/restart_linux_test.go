@@ -161,10 +161,13 @@ func TestSealSurvivesAFailedStart(t *testing.T) {
 	n.Unseal()
 }
 
-// The running node and the rehearsal don't notice this damage.
+// After its self-check, the running node doesn't notice this damage, and neither does the rehearsal.
 func TestCLINamesTheCauseOfAFailedStart(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
+	poll.Eventually(t, "the self-check ends", func() bool {
+		return strings.Contains(n.Log(), "the self-check of the audit log has finished")
+	})
 	repair := damageEnd(t, n.AuditLog())
 
 	const cause = "can't start again after the seal"

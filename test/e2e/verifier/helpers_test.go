@@ -3,6 +3,7 @@
 package verifier
 
 import (
+	"bytes"
 	"context"
 	"crypto"
 	"crypto/ecdsa"
@@ -61,7 +62,17 @@ func start(t *testing.T) node {
 // post returns the data of a request that must succeed.
 func (n node) post(t *testing.T, path string, body any) object {
 	t.Helper()
-	status, raw, err := n.api.Do(t.Context(), "POST", path, body)
+	var (
+		status int
+		raw    []byte
+		err    error
+	)
+	// Parallel tests share the node, which generates only a few RSA keys at a time.
+	poll.Eventually(t, "the node has CPU time for "+path, func() bool {
+		status, raw, err = n.api.Do(t.Context(), "POST", path, body)
+		return !bytes.Contains(raw, []byte(`"code":"overloaded"`))
+	})
+
 	var out struct{ Data object }
 	if err != nil || status >= 300 || len(raw) > 0 && json.Unmarshal(raw, &out) != nil {
 		t.Fatalf("%s: %d %s, %v", path, status, raw, err)
