@@ -2,8 +2,8 @@ package client
 
 import "github.com/signet-kms/signet/client/savedtext"
 
-// warnOfCertificates reports damaged or repaired certificates in the TLS settings. They aren't errors, because a service
-// may be working with the other certificates of its bundle.
+// warnOfCertificates reports damaged or repaired certificates in the TLS settings. They aren't errors, because a
+// service may be working with the other certificates of its bundle.
 func warnOfCertificates(cfg Config) {
 	if cfg.Warn == nil {
 		return

@@ -87,7 +87,8 @@ func TestIssuedBefore(t *testing.T) {
 		{`"sub":"no iat"`, 1000, true},
 		{`"sub":"no iat"`, 0, false},
 	} {
-		if got := new(IssuerView).issuedBefore(state.New(), claimsWith(t, tc.fields), tc.revokedBefore); got != tc.want {
+		got := new(IssuerView).issuedBefore(state.New(), claimsWith(t, tc.fields), tc.revokedBefore)
+		if got != tc.want {
 			t.Errorf("issuedBefore(%s, %d) = %t, want %t", tc.fields, tc.revokedBefore, got, tc.want)
 		}
 	}

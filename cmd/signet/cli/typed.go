@@ -57,8 +57,8 @@ func startedAtPrompt(parent []string, launched, program string) bool {
 	return false
 }
 
-// asksForJobControl reports whether a shell was told to run the text after -c as it runs typed commands. No wrapper such
-// as ssh or docker does that by itself.
+// asksForJobControl reports whether a shell was told to run the text after -c as it runs typed commands. No wrapper
+// such as ssh or docker does that by itself.
 func asksForJobControl(args []string) bool {
 	if len(args) < 2 {
 		return false
