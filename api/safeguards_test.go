@@ -183,7 +183,7 @@ func TestLongUnusedBody(t *testing.T) {
 	padding := strings.Repeat(" ", 100<<10)
 	root.Post("sys/rotate", padding+`{"dry_run":true}`).WantStatus(http.StatusBadRequest).WantNoWrite()
 	root.Post("sys/rotate", strings.Repeat(padding, 11)).WantStatus(http.StatusRequestEntityTooLarge).WantNoWrite()
-	root.Post("sys/rotate", padding+"{}").WantOK()
+	root.Post("sys/rotate", padding+`{"dry_run":false}`).WantOK()
 }
 
 func TestRequestsThatAskForNoSafeguardStillWork(t *testing.T) {

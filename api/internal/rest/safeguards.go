@@ -1,13 +1,11 @@
 package rest
 
 import (
-	"bufio"
 	"bytes"
 	"io"
 	"net/http"
 	"net/url"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -199,9 +197,19 @@ func (rq *Request) checkUnusedBody() error {
 	if err != nil {
 		return err
 	}
-	if len(body) > maxUnusedBody {
-		return rq.checkLongUnusedBody(body)
+
+	if !rq.bodyRead { // the body is too long to keep, so borrow memory for the check
+		pool, by := &rq.Server.publicBodies.large, rq.holders()
+		if !pool.acquire(ControlBody, by) {
+			return errOverloaded
+		}
+		defer pool.release(ControlBody, by)
+
+		if body, err = rq.finishUnusedBody(body); err != nil {
+			return err
+		}
 	}
+
 	if text, err := savedtext.Decode(body); err == nil {
 		body = text
 	}
@@ -214,23 +222,6 @@ func (rq *Request) checkUnusedBody() error {
 		return rq.rejectIgnored(dryRunSafeguard)
 	}
 	return rq.rejectIgnored(safeguardsInPairs(string(body), nil)...)
-}
-
-var dryRunPattern = regexp.MustCompile(`(?i)dry\PL?run`)
-
-// checkLongUnusedBody searches a body as plain text while it arrives, because it is too long to keep. start is the part
-// that has been read.
-func (rq *Request) checkLongUnusedBody(start []byte) error {
-	body := &io.LimitedReader{R: io.MultiReader(bytes.NewReader(start), rq.HTTP.Body), N: ControlBody + 1}
-	if dryRunPattern.MatchReader(bufio.NewReader(body)) {
-		return rq.rejectIgnored(dryRunSafeguard)
-	}
-	if body.N == 0 {
-		return bodyTooLarge(ControlBody)
-	}
-
-	rq.ClearReadDeadline()
-	return nil
 }
 
 // maxUnusedBody is how many bytes are kept of a body that the route doesn't decode.
@@ -253,6 +244,21 @@ func (rq *Request) readUnusedBody() ([]byte, error) {
 		rq.bodyRead = true
 		rq.ClearReadDeadline()
 	}
+	return body, nil
+}
+
+// finishUnusedBody returns the whole of a long body, of which readUnusedBody has returned the start.
+func (rq *Request) finishUnusedBody(start []byte) ([]byte, error) {
+	body, err := io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(start), rq.HTTP.Body), ControlBody+1))
+	switch {
+	case err != nil:
+		return nil, ErrBodyBroken
+	case len(body) > ControlBody:
+		return nil, bodyTooLarge(ControlBody)
+	}
+
+	rq.bodyRead = true
+	rq.ClearReadDeadline()
 	return body, nil
 }
 
