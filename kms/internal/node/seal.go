@@ -77,15 +77,22 @@ func (n *Node) tokenTime(c *Call) int64 {
 	return max(c.View.Time, 1) // at time 0, the lookup would also find exhausted tokens
 }
 
-// recheckSealer rejects a token that was revoked while the request's body was arriving (invariant 7).
+// recheckSealer moves the call to the latest view, because the caller may have lost access while the request's body was
+// arriving (invariant 7). Unlike recheckCaller, it never asks the leader.
 func (n *Node) recheckSealer(c *Call) error {
 	latest := n.Replica.View()
 	if c.Token == nil || latest == nil || n.Replica.CheckClock() != nil {
 		return nil
 	}
 
-	_, _, err := n.callerIn(latest, c)
-	return err
+	t, caller, err := n.callerIn(latest, c)
+	if err != nil {
+		return err
+	}
+
+	c.View = latest
+	c.setCaller(t, caller)
+	return nil
 }
 
 // AdmitSeal is Admit for a seal, whose caller needs the update and sudo capabilities. It consumes one use of a
