@@ -74,7 +74,7 @@ func (s *Service) directoryStalled() bool {
 }
 
 // timetable has the times at which backups become due, on the monotonic clock. The replicated time plays no part,
-// because it stands still while it is ahead of the wall clock.
+// because it can be far ahead of the wall clock.
 type timetable struct {
 	regular time.Time
 	interim time.Time // an interim backup also needs a reason
