@@ -134,16 +134,17 @@ func TestTooLargeNamesTheLimitOfTheRoute(t *testing.T) {
 }
 
 func TestOversizedWriteNamesItsLargestField(t *testing.T) {
-	t.Parallel()
+	// This test isn't parallel, because the race detector makes the search for secrets in the value take seconds of the
+	// write's timeout.
 	root := resttest.Start(t)
 
 	root.Post("sys/auth/ci", `{"type":"jwt"}`).WantOK()
 	role := `{"role_type":"jwt","user_claim":"sub","bound_audiences":["signet"],"bound_subject":"` +
-		strings.Repeat("x", 900_000) + `"}`
+		strings.Repeat("x", 530_000) + `"}`
 	resp := root.Post("auth/ci/role/deploy", role)
 	resp.WantStatus(400)
 	resp.WantBodyContains("512 KiB")
-	resp.WantError(400, wire.BadRequest, "").WantMessage("is 'bound_subject', with 900002 bytes")
+	resp.WantError(400, wire.BadRequest, "").WantMessage("is 'bound_subject', with 530002 bytes")
 }
 
 func TestErrorsDoNotRepeatHugeValues(t *testing.T) {
