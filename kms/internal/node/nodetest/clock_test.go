@@ -22,6 +22,7 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
+	n.StopBackgroundWork() // it reads CompareClocks
 	before := n.LastChange()
 	var report atomic.Pointer[raftstore.ClockReport]
 	report.Store(&raftstore.ClockReport{Decided: true, Problem: "its clock is wrong"})
