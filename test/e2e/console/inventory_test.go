@@ -58,6 +58,36 @@ path "sys/policies/access" { capabilities = ["update", "sudo"] }`)
 	p.Await("Who has access", "verifiers")
 }
 
+func TestTabsShowNoCountsOfAnotherMount(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	n.Must("sys/mounts/team", object{"type": "transit"})
+	for _, key := range []string{"team/keys/orders", "transit/keys/web", "transit/keys/mail"} {
+		n.Must(key, object{})
+	}
+
+	p := logIn(t, n, n.Root(), "#/keys")
+	p.Await("All 3", "Unused 3")
+
+	// From now on, no count of the usage finishes.
+	p.Eval(`((plainFetch) => {
+		window.fetch = (url, options) => url.includes("usage=") ? new Promise(() => {}) : plainFetch(url, options);
+	})(fetch), true`)
+
+	p.Click("Encryption 3")
+	p.Await("Counting usage", "Unused 3")
+
+	p.Fill("Mount", "team")
+	p.Await("All 1")
+	p.lacks("Unused 3")
+
+	p.Click("Deleted")
+	p.Await("Deleted from team")
+	p.Fill("Mount", "transit")
+	p.Await("Deleted from transit")
+	p.lacks("All 1")
+}
+
 func TestUserWithOneKeySeesIt(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

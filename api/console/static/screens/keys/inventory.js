@@ -91,18 +91,23 @@ export function Inventory({ mount, filters }) {
   const data = counted.data ?? plain.data;
   const mounts = usePermitted(["sys/mounts", "read"], (/** @type {AbortSignal} */ stop) => get("sys/mounts", {}, stop));
 
-  // The tabs and filters stay in place while another page loads.
-  const latest = useRef({ groups: {}, mounts: [], owners: [], tags: [] });
-  if (data) latest.current = { ...data.totals, groups: { ...latest.current.groups, ...data.totals.groups } };
+  // The tabs and filters stay in place while another page loads. The usage counts arrive later than the others, so
+  // the earlier ones are kept, but only if they counted the same keys over the same period.
+  const scope = JSON.stringify([selection.mount, selection.find, owner, tag, days]);
+  const latest = useRef({ scope, groups: {}, mounts: [], owners: [], tags: [] });
+  const knownGroups = latest.current.scope === scope ? latest.current.groups : {};
+  if (data) latest.current = { ...data.totals, scope, groups: { ...knownGroups, ...data.totals.groups } };
   const totals = latest.current;
 
+  // The list of deleted keys loads no counts that would replace outdated ones.
+  const groups = page ? totals.groups : knownGroups;
   const tabs = [...views]
-    .filter(([show]) => show !== "unknown" || show === view || totals.groups.unknown > 0)
+    .filter(([show]) => show !== "unknown" || show === view || groups.unknown > 0)
     .map(([show, label]) => ({
       label,
       link: href("keys", { ...filters, show, offset: "" }),
       current: show === view,
-      total: totals.groups[show || "all"],
+      total: groups[show || "all"],
     }));
   const columns = inventoryColumns(days).filter((column) => !counted.lacks || !dependsOnUsage(column.sort));
   const exports = ["CSV", "JSON"].map((name) => ({ label: `Export as ${name}`, run: () => setFormat(name) }));
