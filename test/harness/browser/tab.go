@@ -179,10 +179,12 @@ func (p *Tab) Text() string {
 	return p.Eval(pageText)
 }
 
-// Await waits until Text has all the texts.
+// Await waits until Text has all the texts. A text that ends in a number doesn't match a longer number, so
+// "Unused 1" isn't found in "Unused 10".
 func (p *Tab) Await(texts ...string) {
 	p.t.Helper()
-	p.until(JS(texts), fmt.Sprintf(`%s.every((text) => %s.includes(text))`, JS(texts), pageText))
+	const isShown = `(text) => new RegExp(RegExp.escape(text) + (/\d$/.test(text) ? "(?!\\d)" : "")).test(` + pageText + `)`
+	p.until(JS(texts), JS(texts)+`.every(`+isShown+`)`)
 }
 
 // JS returns a value as a JavaScript literal.
