@@ -231,13 +231,25 @@ func (v *verification) checkIDToken(f *flow) {
 	case v.claims.text("sub") == "":
 		v.Fail("bound_subject", invalidToken("invalid subject (sub) claim"), "the ID token has no sub")
 	}
-	now := v.Call.View.Clock()
-	began := f.Began - (now.Now-now.Outside)/int64(time.Second) // auth_time isn't in replicated time
-	if at, ok := v.claims.date("auth_time"); v.role.MaxAge != 0 && (!ok || at+float64(v.role.MaxAge)+leeway(v.role.ClockSkew, defaultSkew) < float64(began)) {
-		v.Fail("max_age", invalidToken("invalid auth_time claim: the authentication is too old"),
-			"the ID token has auth_time %s, and max_age is %d s before %d", show(v.claims["auth_time"]), v.role.MaxAge, began)
-	}
+	v.checkAuthTime(f)
 	v.checkSubject()
 	v.checkAudience()
 	v.checkDates()
+}
+
+// checkAuthTime checks that the person authenticated at most max_age before the login began.
+func (v *verification) checkAuthTime(f *flow) {
+	if v.role.MaxAge == 0 {
+		return
+	}
+
+	now := v.Call.View.Clock()
+	began := f.Began - (now.Now-now.Outside)/int64(time.Second) // auth_time isn't in replicated time
+	earliest := float64(began-v.role.MaxAge) - leeway(v.role.ClockSkew, defaultSkew)
+
+	authTime, ok := v.claims.date("auth_time")
+	if !ok || authTime < earliest {
+		v.Fail("max_age", invalidToken("invalid auth_time claim: the authentication is too old"),
+			"the ID token has auth_time %s, and max_age is %d s before %d", show(v.claims["auth_time"]), v.role.MaxAge, began)
+	}
 }

@@ -63,7 +63,10 @@ func (s *Service) signedUserinfo(ctx context.Context, text string, v *verificati
 	if err != nil {
 		return nil, fmt.Errorf("its payload %w", err)
 	}
+
 	exp, goodExp := info.date("exp")
+	now := float64(v.Call.OutsideNow().UnixNano()) / 1e9
+	expired := exp != 0 && now-leeway(v.role.ClockSkew, defaultSkew) > exp
 	switch client := (bound{texts: []string{v.Config.JWT.ClientID}}); {
 	case v.Call.View.KeyCompromised(signer):
 		return nil, errors.New("the key that signed it is compromised")
@@ -71,7 +74,7 @@ func (s *Service) signedUserinfo(ctx context.Context, text string, v *verificati
 		return nil, fmt.Errorf("it has the iss %s, which is not that of the ID token", show(info["iss"]))
 	case !client.matches(info["aud"], false):
 		return nil, fmt.Errorf("it has the aud %s, which lacks oidc_client_id", show(info["aud"]))
-	case !goodExp || exp != 0 && float64(v.Call.OutsideNow().UnixNano())/1e9-leeway(v.role.ClockSkew, defaultSkew) > exp:
+	case !goodExp || expired:
 		return nil, fmt.Errorf("it has the exp %s, which is not in the future", show(info["exp"]))
 	}
 	// These claims describe the response. Renewals need those of the ID token, to check for its revocation.
