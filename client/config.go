@@ -40,6 +40,9 @@ type Config struct {
 	// programs with the same configuration spread over the nodes. Node-specific calls still go to
 	// the first address.
 	AnyOrder bool
+	// AllowHTTP permits http addresses outside loopback, such as that of a development node in another container.
+	// Tokens and data then cross the network unencrypted, so never set it for a production cluster.
+	AllowHTTP bool
 	// NoIndex turns off read-your-writes consistency: the client no longer sends [Client.Index]
 	// with its calls. A call may then be served by a node that has not yet applied the client's
 	// earlier writes.
@@ -133,6 +136,11 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !cfg.AllowHTTP {
+		if err := rejectPlaintext(addresses); err != nil {
+			return nil, err
+		}
+	}
 	tlsConfig, err := loadTLS(cfg)
 	if err != nil {
 		return nil, err
@@ -179,12 +187,14 @@ func (c *Client) Close() {
 }
 
 // FromEnvironment builds a Config from SIGNET_ADDR (comma-separated addresses of one cluster,
-// nearest first), SIGNET_TOKEN, SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY. If
+// nearest first), SIGNET_TOKEN, SIGNET_CACERT, SIGNET_CLIENT_CERT, SIGNET_CLIENT_KEY, and SIGNET_ALLOW_HTTP. If
 // SIGNET_TOKEN is unset, the client uses the token that `signet login` stored, or logs in by itself; see
 // [EnvironmentToken].
 func FromEnvironment() Config {
+	allowHTTP, _ := wire.ParseBool(savedtext.Getenv("SIGNET_ALLOW_HTTP")) // any other text allows nothing
 	return Config{
 		Addresses:  environmentAddresses(),
+		AllowHTTP:  allowHTTP,
 		CACert:     savedtext.Getenv("SIGNET_CACERT"),
 		ClientCert: savedtext.Getenv("SIGNET_CLIENT_CERT"),
 		ClientKey:  savedtext.Getenv("SIGNET_CLIENT_KEY"),
@@ -204,12 +214,19 @@ func parseAddresses(list []string) ([]*url.URL, error) {
 			// Do not echo the address: it may contain a password.
 			return nil, ErrBadAddress
 		}
-		if u.Scheme == "http" && !isLoopback(u.Hostname()) {
-			return nil, fmt.Errorf("%s: %w", u.Host, ErrPlaintext)
-		}
 		out = append(out, &url.URL{Scheme: u.Scheme, Host: u.Host})
 	}
 	return out, nil
+}
+
+// rejectPlaintext returns ErrPlaintext if a request to one of the addresses would leave this machine unencrypted.
+func rejectPlaintext(addresses []*url.URL) error {
+	for _, u := range addresses {
+		if u.Scheme == "http" && !isLoopback(u.Hostname()) {
+			return fmt.Errorf("%s: %w", u.Host, ErrPlaintext)
+		}
+	}
+	return nil
 }
 
 func isLoopback(host string) bool {

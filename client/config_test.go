@@ -44,6 +44,22 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
+func TestPlaintextNeedsAnExplicitVariable(t *testing.T) {
+	t.Setenv("SIGNET_ADDR", "http://signet.invalid:8200")
+	for value, want := range map[string]error{
+		"true":  nil,
+		"1":     nil,
+		"":      ErrPlaintext,
+		"false": ErrPlaintext,
+		"maybe": ErrPlaintext,
+	} {
+		t.Setenv("SIGNET_ALLOW_HTTP", value)
+		if _, err := New(FromEnvironment()); !errors.Is(err, want) {
+			t.Errorf("SIGNET_ALLOW_HTTP=%s: got %v, want %v", value, err, want)
+		}
+	}
+}
+
 func TestTLSFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

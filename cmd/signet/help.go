@@ -28,6 +28,8 @@ const environmentHelp = `  SIGNET_ADDR         address of the server (default ht
   SIGNET_CACERT       PEM file with the CA of the server's certificate
   SIGNET_CLIENT_CERT  PEM file with a client certificate
   SIGNET_CLIENT_KEY   PEM file with the client certificate's private key
+  SIGNET_ALLOW_HTTP   set to true to allow an http:// address outside loopback,
+                      for a development node in another container
   SIGNET_FORMAT       output format: table or json
   SIGNET_MIN_STREAM_VERSION
                       set to 2 to make decrypt and rewrap reject version 1 streams`

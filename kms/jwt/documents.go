@@ -66,7 +66,7 @@ func (i *IssuerView) maxAge(now int64) int64 { return i.ServedMaxAge(i.pending, 
 // value. An issuer with an imported key may have an iss that is not a safe URL to fetch keys from.
 // No URL can be derived then, and the result is "".
 func (i *IssuerView) jwksURI() string {
-	if i.JWKSURI != "" || checkWebURL("issuer", i.URL, false) != nil {
+	if i.JWKSURI != "" || !i.HasEndpoints() {
 		return i.JWKSURI
 	}
 	return defaultJWKSURI(i.URL)

@@ -29,6 +29,7 @@ type IssuerView struct {
 	pending  *keystate.KeyVersion            // key version that is published but does not sign yet, or nil
 	profiles map[string]*profileView         // name → profile
 	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
+	dev      bool                            // whether the issuer belongs to a development node
 
 	foreign    *foreignView     // set for a foreign issuer, which has no key and no profiles
 	alsoIssued []revocation.Key // further keys like issued, under which another issuer with the same iss may have revoked these tokens
@@ -146,6 +147,7 @@ func viewOf(v *replica.View, i *issuerstate.Issuer) *IssuerView {
 
 func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 	out := &IssuerView{Issuer: i, byKID: map[string]*keystate.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
+	out.dev = st.Cluster.Dev
 	if out.key = st.Key(i.Mount, i.Name); out.key != nil {
 		st.EachVersion(out.key, func(v *keystate.KeyVersion) {
 			out.versions, out.byKID[v.TokenKID()] = append(out.versions, v), v

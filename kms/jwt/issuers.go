@@ -124,7 +124,7 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 func (s *Service) newIssuer(
 	ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *wire.IssuerRequest,
 ) (*issuerstate.CreateIssuer, error) {
-	set, err := initialSettings(r)
+	set, err := initialSettings(withoutPlainDefault(r, name, r.Issuer.Value, c.View.Cluster.Dev))
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (s *Service) newIssuer(
 	case hasFormerSigner(r.Import):
 		err = checkFormerIssuer(r.Issuer.Value)
 	default:
-		if err = checkWebURL("issuer", r.Issuer.Value, false); err != nil {
+		if err = checkIssuerURL(name, r.Issuer.Value, c.View.Cluster.Dev); err != nil {
 			hint := outboundHint
 			if transit.Adopts(r.Import) {
 				hint += "; if the key has already signed tokens with this iss, set 'token_ttl'"
@@ -221,7 +221,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	}
 	was := issuerSettings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint, old.EndSessionEndpoint}
 	set := was
-	if err := set.apply(r); err != nil {
+	if err := set.apply(withoutPlainDefault(r, old.Name, old.URL, current.dev)); err != nil {
 		return nil, err
 	}
 	if err := set.checkOutbound(); err != nil && old.Outbound {

@@ -38,7 +38,7 @@ func sortedSet(list []string) []string {
 
 // HasEndpoints reports whether the issuer's iss is a URL below which clients can find its endpoints. That of
 // an imported key need not be.
-func (i *IssuerView) HasEndpoints() bool { return checkWebURL("issuer", i.URL, false) == nil }
+func (i *IssuerView) HasEndpoints() bool { return checkIssuerURL(i.Name, i.URL, i.dev) == nil }
 
 // EndpointURL returns the public URL of one of the issuer's endpoints, such as "token".
 func (i *IssuerView) EndpointURL(name string) string {

@@ -23,7 +23,8 @@ var (
 		"namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header "+
 			"X-Vault-Namespace")
 	errHost = errs.New(http.StatusForbidden, wire.BadRequest, "a development node accepts "+
-		"requests only for a loopback host name, such as 127.0.0.1 or localhost")
+		"requests only for a loopback host name, such as 127.0.0.1 or localhost, unless its --listen flag names "+
+		"another address")
 	errOverloaded = errs.New(http.StatusServiceUnavailable, wire.Overloaded,
 		"too many large requests are in progress; try again shortly")
 	ErrBodyBroken = errs.New(http.StatusBadRequest, wire.BadRequest,

@@ -18,7 +18,7 @@ import (
 type Config struct {
 	Service        *kms.Service
 	Logger         hclog.Logger
-	LoopbackOnly   bool // refuse non-loopback Host headers; for development nodes
+	LoopbackOnly   bool // refuse non-loopback Host headers; for development nodes that listen on loopback
 	PublicMetrics  bool // metrics need no token
 	BuildDate      string
 	StorageVersion string

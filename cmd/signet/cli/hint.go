@@ -22,6 +22,10 @@ func DescribeResponse(err *client.Error) string {
 	switch err.Code {
 	case wire.Sealed:
 		return "the server is sealed"
+	case wire.AlreadyInitialized:
+		if len(err.Errors) == 1 {
+			return WithoutVault(err.Errors[0]) + unknownOutcome(err)
+		}
 	case wire.InvalidToken:
 		if mistake := TokenMistake(err); mistake != "" {
 			return "permission denied: " + mistake
@@ -57,6 +61,14 @@ func DescribeResponse(err *client.Error) string {
 		message += " (request " + err.RequestID + ")"
 	}
 	return strings.TrimRight(message, ".") + unknownOutcome(err)
+}
+
+// WithoutVault rewords a message in which the server calls itself Vault, because Vault's clients match on that text.
+func WithoutVault(message string) string {
+	if state, ok := strings.CutPrefix(message, "Vault is "); ok {
+		return "the server is " + state
+	}
+	return message
 }
 
 // The next two refusals come from a node's HTTP server, and so have no code.
@@ -116,19 +128,28 @@ func Hints(err error) []string {
 	switch {
 	case errors.Is(err, client.ErrNoToken):
 		return hintsForNoToken(err)
-	case errors.Is(err, client.ErrBadAddress), errors.Is(err, client.ErrPlaintext):
+	case errors.Is(err, client.ErrBadAddress):
 		return hintsForBadAddress()
+	case errors.Is(err, client.ErrPlaintext):
+		return append(hintsForBadAddress(), "for a development node in another container, set SIGNET_ALLOW_HTTP=true")
 	case errors.Is(err, client.ErrBadTLS):
 		return append(optionalHint(unreadVariable("CLIENT_CERT")),
 			"check the files in SIGNET_CACERT, SIGNET_CLIENT_CERT, and SIGNET_CLIENT_KEY")
 	case errors.Is(err, client.ErrNoJWT):
 		return []string{"set SIGNET_JWT_FILE or SIGNET_JWT, or pass --jwt-file to signet login; " +
 			"the kubernetes method uses the Pod's token by default"}
+	case errors.Is(err, client.ErrTokenFile) && !hasHome():
+		return []string{"set SIGNET_TOKEN, or set HOME to the directory in which signet login stores the token"}
 	case errors.Is(err, client.ErrTokenFile):
 		return []string{"if the token file is yours, run chmod 600 on it; otherwise, store a new token with: " +
 			"signet login"}
 	}
 	return hintsForFile(err)
+}
+
+func hasHome() bool {
+	_, err := client.TokenFilePath()
+	return err == nil
 }
 
 func optionalHint(hint string) []string {

@@ -5,6 +5,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -58,4 +59,13 @@ func openDev(ctx context.Context, c *config.Config, rootToken string, service *k
 func acceptsToken(service *kms.Service, o kms.Origin, token string) bool {
 	call, err := service.Core.Begin(o)
 	return err == nil && service.Core.Identify(call, token) == nil
+}
+
+// plainURL returns the URL of a listener without TLS. For a development node that listens on all interfaces, it names
+// loopback, which works both inside a container and through a port that is published under the same number.
+func plainURL(listener *net.TCPAddr) string {
+	if listener.IP.IsUnspecified() {
+		return fmt.Sprintf("http://127.0.0.1:%d", listener.Port)
+	}
+	return "http://" + listener.String()
 }

@@ -42,6 +42,7 @@ type Options struct {
 type Status struct {
 	URL       string
 	Sealed    bool
+	Exposed   bool      // whether this is a development node that listens outside loopback
 	AuditLog  string    // the path of the active segment
 	RootToken kms.Token // set only at the first start of a development node
 }
@@ -180,6 +181,7 @@ func (p *process) runNode(ctx context.Context) (next *handover, err error) {
 		err = announce(o, logger, Status{
 			URL:       url,
 			Sealed:    service.Sealing.SealStatus().Sealed,
+			Exposed:   cfg.Exposed(),
 			AuditLog:  filepath.Join(cfg.Audit.Path, "audit.log"),
 			RootToken: root,
 		})
@@ -231,7 +233,7 @@ func listen(cfg *config.Config, tcp net.Listener, refused *atomic.Uint64) (_ net
 	if secure := cfg.TLS(); secure != nil {
 		return tls.NewListener(limited, secure), "https://" + tcp.Addr().String()
 	}
-	return limited, "http://" + tcp.Addr().String()
+	return limited, plainURL(tcp.Addr().(*net.TCPAddr))
 }
 
 // waitAndStop serves until a signal arrives, the listener fails, the service reports a fatal error, or an operator

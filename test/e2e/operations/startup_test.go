@@ -61,7 +61,7 @@ func TestConfigErrorsNameFileLineAndField(t *testing.T) {
 	wantExit(t, 1, "nonexistent.hcl", "server", "--config", "/nonexistent.hcl")
 	wantExit(t, 2, "--config", "server")
 	wantExit(t, 2, "mutually exclusive", "server", "--dev", "--config", "x")
-	wantExit(t, 2, "loopback", "server", "--dev", "--listen", "0.0.0.0:0")
+	wantExit(t, 2, "HOST:PORT", "server", "--dev", "--listen", "8200")
 	wantExit(t, 2, "--dev", "server", "--config", "x", "--dev-root-token", "root")
 }
 

@@ -45,7 +45,7 @@ in with SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in "signet --help".`,
 			return err
 		}
 		if _, err := client.TokenFilePath(); err != nil && !flags.noStore && !cmd.Flags().Changed(cli.WrapFlag) {
-			return err
+			return cannotStore(err, flags.Method)
 		}
 		if flags.Method == "token" {
 			return loginWithToken(ctx, c)
@@ -58,7 +58,7 @@ in with SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in "signet --help".`,
 			return printAuth(c, auth)
 		}
 		if err := storeToken(c, auth.ClientToken); err != nil {
-			return cli.WithHints(err, "to get a token without storing it, add --no-store")
+			return cannotStore(err, flags.Method)
 		}
 		return printRenewed(c, auth)
 	})
@@ -104,7 +104,7 @@ func loginWithToken(ctx context.Context, c *cli.Env) error {
 		return err
 	}
 	if err := storeToken(c, token); err != nil {
-		return err
+		return cannotStore(err, "token")
 	}
 	data.ID = client.Secret{} // never print the token
 	return c.Print(data, cli.Columns(tokenRows(data)...))
@@ -129,4 +129,13 @@ func storeToken(c *cli.Env, token client.Secret) error {
 	}
 	c.Note("the token is stored in " + path + ", and later commands will use it")
 	return nil
+}
+
+// cannotStore explains how to work without a stored token, as in a container whose user has no home directory.
+func cannotStore(err error, method string) error {
+	instead := "to use the token without storing it, set SIGNET_TOKEN to it instead of logging in"
+	if method != "token" {
+		instead = "to get a token without storing it, add --no-store, and then set SIGNET_TOKEN to it"
+	}
+	return cli.WithHints(err, instead, "to store the token, set HOME to a directory that you can write to")
 }

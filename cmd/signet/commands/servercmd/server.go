@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"net"
 	"strings"
 	"syscall"
 
@@ -38,11 +40,32 @@ func (f serverFlags) validate() error {
 		return cli.UsageError("no configuration", "give --config FILE, or --dev to try things out")
 	case !f.dev && (f.rootToken != "" || f.listen != "" || f.dataDir != ""):
 		return cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "with --config, set the address and the data directory in the configuration file")
-	case f.listen != "" && !config.IsLoopback(f.listen):
-		return cli.UsageError("--listen "+f.listen+" is not a loopback address",
-			"a development node has no TLS, so it must listen on 127.0.0.1 or [::1]")
+	case f.listen != "" && !hasPort(f.listen):
+		return cli.UsageError("--listen "+f.listen+" is not HOST:PORT",
+			"use an address such as 127.0.0.1:8300, or 0.0.0.0:8200 in a container")
 	}
 	return nil
+}
+
+func hasPort(address string) bool {
+	_, _, err := net.SplitHostPort(address)
+	return err == nil
+}
+
+// explainMissingConfig adds hints to err if it says that the configuration file doesn't exist. That is the first thing
+// that people see when they start the container image without arguments.
+func (f serverFlags) explainMissingConfig(err error) error {
+	failure, ok := errors.AsType[*fs.PathError](err)
+	aboutConfig := ok && failure.Path == savedtext.ExpandHome(f.config)
+	if !aboutConfig || !errors.Is(failure, fs.ErrNotExist) {
+		return err
+	}
+
+	return cli.WithHints(err,
+		"create the file, or mount it into the container; docs/configuration.md describes its settings",
+		"to try Signet without a configuration, run: signet server --dev",
+		"to try it in a container, publish port 8200, and use the arguments: server --dev --listen 0.0.0.0:8200",
+	)
 }
 
 // acceptVaultFlags accepts the flags of vault server that have an equivalent, and explains the others.
@@ -76,9 +99,10 @@ func NewCommand(c *cli.Env) *cobra.Command {
 "signet operator init", and unseal it with "signet operator unseal". A node with
 a "transit" or "exec" seal unseals automatically.
 
---dev runs a single development node, which uses plain HTTP on loopback and is
-already initialized and unsealed. Without --data-dir, its data is deleted when
-it exits.
+--dev runs a single development node, which uses plain HTTP and is already
+initialized and unsealed. It listens on loopback, unless --listen names another
+address, such as 0.0.0.0:8200 in a container. Without --data-dir, its data is
+deleted when it exits.
 
 The node reloads its TLS certificate when the files change. On SIGHUP, it
 reloads the certificate and the log level immediately, and rotates the audit
@@ -107,7 +131,7 @@ Once it is listening, the node prints one line on stdout: signet ready addr=… 
 	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL or JSON)")
 	cmd.Flags().BoolVar(&f.check, "check", false,
 		"validate the configuration, including its files, ports, and directories, and exit")
-	cmd.Flags().BoolVar(&f.dev, "dev", false, "run an unsealed development node, with plain HTTP on loopback")
+	cmd.Flags().BoolVar(&f.dev, "dev", false, "run an unsealed development node, with plain HTTP")
 	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "",
 		"root token of a development node (default: a random token, printed at startup)")
 	cmd.Flags().StringVar(&f.listen, "listen", "", "address of a development node (default 127.0.0.1:8200)")
@@ -126,7 +150,8 @@ func runServer(ctx context.Context, f serverFlags, stdout io.Writer, stderr *log
 			if f.dev {
 				return config.ForDev(f.listen, f.dataDir)
 			}
-			return config.Load(f.config)
+			cfg, err := config.Load(f.config)
+			return cfg, f.explainMissingConfig(err)
 		},
 		DevRootToken: f.rootToken,
 		Version:      buildinfo.Version,
@@ -145,14 +170,27 @@ func printReady(f serverFlags, node server.Status, stdout, stderr io.Writer) err
 	if !f.dev {
 		return nil
 	}
-	var token string
+	var exports string
+	if !config.IsLoopback(strings.TrimPrefix(node.URL, "http://")) {
+		exports = "  export SIGNET_ALLOW_HTTP=true\n"
+	}
 	if f.rootToken == "" && node.RootToken.Reveal() != "" {
 		// This is the only token the server ever prints. The user has no other way to get it.
-		token = "  export SIGNET_TOKEN=" + node.RootToken.Reveal() + "\n"
+		exports += "  export SIGNET_TOKEN=" + node.RootToken.Reveal() + "\n"
 	}
-	fmt.Fprintf(stderr, devInstructions, node.URL, token, node.AuditLog)
+	fmt.Fprintf(stderr, devInstructions, node.URL, exports, node.AuditLog)
+	if node.Exposed {
+		fmt.Fprintf(stderr, exposedWarning, cli.Printable(f.listen))
+	}
 	return nil
 }
+
+const exposedWarning = `warning: this development node listens on %s without TLS, and accepts any host name.
+Anyone who can reach the port and knows or guesses the root token has full access, and so
+does a web page in your browser. Publish a container's port only on 127.0.0.1.
+In another container, use this container's name in SIGNET_ADDR, and set SIGNET_ALLOW_HTTP=true.
+
+`
 
 const devInstructions = `
 This is a development node. It is unsealed and has no TLS, so don't use it for real keys.
@@ -178,7 +216,7 @@ func checkConfig(c *cli.Env, f serverFlags, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stderr, "signet: warning: %s\n", cli.Printable(warning.Error()))
 	}
 	if err != nil {
-		return err
+		return f.explainMissingConfig(err)
 	}
 	format := "%s: no mistakes\n" // scripts depend on this text
 	if c.ToTerminal() {

@@ -115,7 +115,7 @@ func (c *Config) Service(logger hclog.Logger, version string) kms.Config {
 // API returns the part of the configuration for api.New that comes from the file. Call Prepare first.
 func (c *Config) API() api.Config {
 	settings := api.Config{
-		LoopbackOnly:        c.Dev,
+		LoopbackOnly:        c.Dev && !c.Exposed(),
 		PublicMetrics:       c.PublicMetrics,
 		OpenCeremonies:      c.OpenCeremonies,
 		NoLocalCeremonies:   c.LocalCeremonies != nil && !*c.LocalCeremonies,

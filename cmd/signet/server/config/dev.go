@@ -15,8 +15,8 @@ import (
 // Production nodes refuse a directory with this file.
 const devMarkerFile = "DEV"
 
-// ForDev returns the configuration of a development node. The address must be on loopback, and both arguments
-// may be empty. Without a data directory, ForDev creates a temporary one.
+// ForDev returns the configuration of a development node. Without an address, the node listens on loopback. Without a
+// data directory, ForDev creates a temporary one.
 func ForDev(address, dataDir string) (*Config, error) {
 	c := &Config{Dev: true, DataDir: savedtext.ExpandHome(dataDir), LogLevel: "warn", ClusterName: "signet-dev"}
 	c.Listeners = []Listener{{Kind: "tcp", Address: address, TLSDisable: true}}
@@ -26,13 +26,20 @@ func ForDev(address, dataDir string) (*Config, error) {
 			return nil, fmt.Errorf("could not make a temporary data directory: %w", err)
 		}
 		c.DataDir, c.Temporary = dir, true
-		return c, c.complete()
+		if err := c.complete(); err != nil {
+			c.Cleanup()
+			return nil, err
+		}
+		return c, nil
 	}
 	if err := c.complete(); err != nil {
 		return nil, err
 	}
 	return c, c.markDev()
 }
+
+// Exposed reports whether this is a development node that was told to listen outside loopback.
+func (c *Config) Exposed() bool { return c.Dev && !IsLoopback(c.Listener.Address) }
 
 // Cleanup removes a development node's temporary data directory.
 func (c *Config) Cleanup() {

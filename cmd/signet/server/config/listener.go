@@ -45,7 +45,7 @@ func (c *Config) checkListener() error {
 	switch {
 	case err != nil:
 		found = append(found, blockFieldErrorf("listener", l.Kind, "address", "%q is not host:port, such as 0.0.0.0:8200", l.Address))
-	case l.TLSDisable && !IsLoopback(l.Address):
+	case l.TLSDisable && !c.Dev && !IsLoopback(l.Address):
 		found = append(found, fieldErrorf("tls_disable", "%s is not a loopback address, and tokens must not be sent unencrypted", l.Address))
 	case !l.TLSDisable && (l.TLSCertFile == "" || l.TLSKeyFile == ""):
 		found = append(found, fieldErrorf("listener", "tls_cert_file and tls_key_file are needed; tls_disable = true is only allowed on loopback"))
