@@ -20,6 +20,8 @@ const (
 	SubcodeNoCluster Subcode = "no_cluster"
 	// SubcodeRestarting means that the node is sealed, and that its restart after the seal is failing or slow.
 	SubcodeRestarting Subcode = "restarting"
+	// SubcodePeerUnresolved means that nothing was initialized, because a host name in retry_join doesn't resolve.
+	SubcodePeerUnresolved Subcode = "peer_unresolved"
 )
 
 // Subcodes of warnings, which are in [Envelope.WarningSubcodes].

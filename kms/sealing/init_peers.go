@@ -3,6 +3,8 @@ package sealing
 import (
 	"cmp"
 	"context"
+	"errors"
+	"net"
 	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -49,20 +51,23 @@ func (s *Service) checkPeers(ctx context.Context, attempt string) error {
 	if err := judgePeers(answers, attempt); err != nil {
 		return err
 	}
-	if err := s.members.CheckClockWithPeers(ctx); err != nil {
-		return refuseInit("%v", err)
+
+	err := s.members.CheckClockWithPeers(ctx)
+	if err == nil {
+		return nil
 	}
-	return nil
+	return cmp.Or(unresolvedPeer(err), refuseInit("%v", err))
 }
 
 // judgePeers returns the weightiest reason against an attempt, or nil. The node recognizes its own
 // answer by the attempt, since it cannot know all its names.
 func judgePeers(answers []members.PeerStatus, attempt string) error {
-	var cluster, other, silent error
+	var cluster, other, unresolved, silent error
 	listed := false
 	for _, a := range answers {
 		switch {
 		case a.Err != nil:
+			unresolved = cmp.Or(unresolved, unresolvedPeer(a.Err))
 			silent = cmp.Or(silent, refuseInit("it can't check whether %s is already initialized: %v; start that node, or if it is gone permanently, remove it from retry_join and restart this node", a.Address, a.Err))
 		case a.Initialized:
 			cluster = cmp.Or(cluster, refuseInit("%s is already initialized; put a join token of that cluster into this node's join_token_file", a.Address))
@@ -72,11 +77,24 @@ func judgePeers(answers []members.PeerStatus, attempt string) error {
 			other = cmp.Or(other, refuseInit("initialization has already begun at %s; if it fails, run 'signet operator init' again on that node only", a.Address))
 		}
 	}
-	if err := cmp.Or(cluster, other, silent); err != nil || listed {
+	if err := cmp.Or(cluster, other, unresolved, silent); err != nil || listed {
 		return err
 	}
 	// The listed nodes have another list, so they may not ask this node before their own init.
 	return refuseInit("retry_join doesn't list this node; initialize one of the listed nodes, or list every node's address in retry_join on all nodes")
+}
+
+// unresolvedPeer returns the rejection for a peer whose name doesn't resolve, or nil if err has another cause. The peer
+// may be this node itself, because a new Pod's name can take half a minute to appear in DNS.
+func unresolvedPeer(err error) error {
+	lookup, ok := errors.AsType[*net.DNSError](err)
+	if !ok {
+		return nil
+	}
+
+	return errs.WithSubcode(wire.SubcodePeerUnresolved, refuseInit("it can't resolve the host name %s (%s); a new "+
+		"name can take a while to appear in DNS, so it is safe to try again; if the error persists, check that the "+
+		"node is running, and that retry_join has its correct name", lookup.Name, lookup.Err))
 }
 
 func refuseInit(format string, args ...any) error {

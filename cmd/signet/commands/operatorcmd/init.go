@@ -24,7 +24,8 @@ automatically, and needs its shares to unseal only if that seal is unavailable.
 --join-nodes also prints a standing (reusable) join token, which lets the other
 nodes of a cluster join automatically. If a server has retry_join, you can
 initialize it only from its own machine, and only while all of the listed nodes
-report that they don't belong to a cluster.`,
+report that they don't belong to a cluster. If a listed name doesn't resolve
+yet, this command waits for up to a minute.`,
 		Example: "  signet operator init\n  SIGNET_ADDR=https://127.0.0.1:8200 signet operator init --join-nodes n1,n2,n3",
 	}
 	shares := cmd.Flags().Int("shares", 5, "create `N` unseal key shares")
@@ -52,7 +53,7 @@ report that they don't belong to a cluster.`,
 		if err != nil {
 			return err
 		}
-		out, err := initialize(ctx, cl, req)
+		out, err := awaitDNS(ctx, c.Note, func() (*wire.InitResponse, error) { return initialize(ctx, cl, req) })
 		if err != nil {
 			return err
 		}
