@@ -204,7 +204,7 @@ func awaitRestart(ctx context.Context, c *cli.Env, cl *client.Client) {
 		c.Note("warning: the node is sealed, but hasn't responded since, so secrets may remain in its memory; " +
 			"check its server log: " + cli.Printable(err.Error()))
 	case health.Subcode == wire.SubcodeRestarting:
-		c.Note("warning: " + cli.Printable(health.Why))
+		c.Note("warning: " + cli.Printable(cli.WithoutVault(health.Why)))
 	}
 }
 
