@@ -118,7 +118,7 @@ func Open(cfg Config) (*Service, error) {
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
 		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, jwtAuth.Issuers.Run, oidcAuth.Issuers.Run, s.JWT.ForeignKeys.Run,
-		s.AuditQuery.RunTotals,
+		s.AuditQuery.RunTotals, s.Members.RunAddressSearch,
 	} {
 		n.Go(func() { run(n.Running) })
 	}

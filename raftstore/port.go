@@ -39,6 +39,7 @@ type port struct {
 	mu         sync.Mutex // guards the fields below
 	memberList *MemberList
 	cert       *tls.Certificate
+	detours    map[string]detour     // node ID → where it responds instead of at its listed address
 	conns      map[*peerConn]*Member // open connection → the peer's member list entry at handshake time
 }
 
@@ -49,7 +50,7 @@ func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, erro
 	p := &port{
 		log: log.Named("peers"), dir: d, identity: id,
 		raft: make(chan net.Conn), peers: make(chan net.Conn),
-		closing: make(chan struct{}), conns: map[*peerConn]*Member{},
+		closing: make(chan struct{}), conns: map[*peerConn]*Member{}, detours: map[string]detour{},
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.load(o.Level); err != nil {
@@ -112,6 +113,7 @@ func (p *port) credentials() (*MemberList, *tls.Certificate) {
 func (p *port) setMemberList(r *MemberList) {
 	p.mu.Lock()
 	p.memberList = r
+	p.dropOutdatedDetours()
 	var gone []net.Conn
 	for conn, was := range p.conns {
 		if m := r.Member(was.NodeID); m == nil || m.Removed || m.Incarnation != was.Incarnation || !bytes.Equal(m.TLSKey, was.TLSKey) {
@@ -194,7 +196,7 @@ type peerConn struct {
 	port        *port
 	tcp         *timedConn // the connection below TLS
 	id          string
-	address     string // the address that this node dialed, or ""
+	address     string // the peer's listed address when this node dialed it, or ""
 	kind        connKind
 	requests    int         // number of peer requests that use the connection; guarded by port.mu
 	verdictSeen atomic.Bool // true once we know whether the peer accepted our certificate
@@ -235,6 +237,22 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 	case m.Address == "":
 		return nil, fmt.Errorf("node %q has no cluster port", id)
 	}
+
+	d, ok := p.detourTo(m)
+	if !ok {
+		return p.dialAt(ctx, m, m.Address, protocol)
+	}
+
+	conn, err := p.dialAt(ctx, m, d.actual, protocol)
+	if err != nil && !errors.Is(err, context.Canceled) {
+		p.dropDetour(id, d)
+	}
+	return conn, err
+}
+
+// dialAt connects to address, and fails unless the node there proves that it is the given member.
+func (p *port) dialAt(ctx context.Context, m *Member, address, protocol string) (net.Conn, error) {
+	id := m.NodeID
 	config, err := p.tlsConfig(id, protocol)
 	if err != nil {
 		return nil, err
@@ -242,7 +260,7 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	defer context.AfterFunc(p.ctx, cancel)()
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", m.Address)
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}

@@ -143,6 +143,12 @@ type Health struct {
 	// ten minutes, and doesn't affect the HTTP status.
 	TimeAhead   int64  `json:"time_ahead,omitzero"`
 	TimeWarning string `json:"time_warning,omitzero"` // An explanation of `time_ahead`.
+	// The host and port of the node's configured `cluster_addr`. Nodes read it to find each other after they have all
+	// moved. It is absent if the node has no cluster port.
+	ClusterAddress string `json:"cluster_address,omitzero"`
+	// A warning that the node has no leader, and that the cluster still lists it at an earlier address. It doesn't
+	// affect the HTTP status.
+	AddressWarning string `json:"address_warning,omitzero"`
 }
 
 // Leader is the response to GET sys/leader, which needs no token. It has no envelope.

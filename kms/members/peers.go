@@ -57,11 +57,11 @@ func (s *Service) CheckClockWithPeers(ctx context.Context) error {
 	var asking sync.WaitGroup
 	for i, peer := range s.cfg.Peers {
 		asking.Go(func() {
-			theirs, err := peer.Clock(ctx)
+			health, err := peer.Health(ctx)
 			if err != nil {
 				failures[i] = fmt.Errorf("it can't read the clock of %s: %w", peer.Address, err)
 			}
-			offsets[i] = theirs.Sub(clock.Now())
+			offsets[i] = time.Unix(health.ServerTimeUTC, 0).Sub(clock.Now())
 		})
 	}
 	asking.Wait()

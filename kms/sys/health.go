@@ -32,6 +32,8 @@ type Health struct {
 	TimeAhead   time.Duration // how far replicated time is ahead of the clock; 0 if the difference is small
 	TimeWarning string
 
+	ClusterAddress string // host:port of the configured cluster_addr
+
 	AuditAdoptionLeft, AuditFindings int // as in wire.Health
 }
 
@@ -67,6 +69,7 @@ func (s *Service) Health() Health {
 		h.TimeAhead, h.TimeWarning = describeTimeAhead(v.Clock())
 	}
 	h.Stalls = s.replica.Stalls()
+	h.ClusterAddress = s.cfg.Store.Address
 	return h
 }
 

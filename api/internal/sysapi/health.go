@@ -88,6 +88,8 @@ func health(rq *rest.Request, q *healthQuery, _ *rest.Nothing) (rest.Bare[*wire.
 	out.TimeWarning = h.TimeWarning
 	out.Stalled = strings.Join(h.Stalls.Causes(), ",")
 	out.StallWarning = h.Stalls.Message()
+	out.ClusterAddress = h.ClusterAddress
+	out.AddressWarning = rq.Server.KMS.Members.AddressWarning()
 	out.SealTokenTTL, out.SealWarning = rq.Server.KMS.Sealing.SealTokens()
 	return rest.Bare[*wire.Health]{Value: out}, nil
 }

@@ -75,7 +75,7 @@ func admitter(cfg *config.Config) api.Admitter {
 func peers(joins []config.RetryJoin) (peers []kms.Peer) {
 	for _, at := range joins {
 		node := peerNode(at)
-		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: node.initStatus, Clock: node.clock})
+		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: node.initStatus, Health: node.health})
 	}
 	return peers
 }
@@ -92,14 +92,13 @@ func (at peerNode) initStatus(ctx context.Context) (wire.InitStatus, error) {
 	return c.Sys().InitProgress(ctx)
 }
 
-func (at peerNode) clock(ctx context.Context) (time.Time, error) {
+func (at peerNode) health(ctx context.Context) (wire.Health, error) {
 	c, err := at.client()
 	if err != nil {
-		return time.Time{}, err
+		return wire.Health{}, err
 	}
 	defer c.Close()
-	health, err := c.Sys().Health(ctx)
-	return time.Unix(health.ServerTimeUTC, 0), err
+	return c.Sys().Health(ctx)
 }
 
 func (at peerNode) client() (*client.Client, error) {

@@ -50,7 +50,7 @@ type Alarms struct {
 type Peer struct {
 	Address    string // URL of its API
 	InitStatus func(context.Context) (wire.InitStatus, error)
-	Clock      func(context.Context) (time.Time, error) // reads its wall clock, to the second
+	Health     func(context.Context) (wire.Health, error)
 }
 
 // Config configures a node. The node opens and closes the store and the audit log itself.

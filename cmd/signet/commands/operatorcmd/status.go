@@ -63,6 +63,7 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 	if explainedQuorum := printReasons(c, s.explanation()); !explainedQuorum {
 		warnOfLostQuorum(c, s)
 	}
+	warnOfMovedNodes(c, s)
 	if s.Seal.SealWarning != "" {
 		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
 	}
@@ -99,7 +100,7 @@ func (s status) explanation() string {
 	if s.Health.Reason == "" || onlySealed {
 		return ""
 	}
-	return s.Health.Why
+	return cli.WithoutVault(s.Health.Why)
 }
 
 // printReasons says why nodes aren't serving, below the table at a terminal. It reports whether it printed a node's
@@ -142,6 +143,22 @@ func warnOfLostQuorum(c *cli.Env, nodes ...status) {
 		"quorum, and can't handle requests until a majority of its voters can reach each other")
 	c.Note("start the stopped nodes, and check the network; only if a majority is permanently lost, see: " +
 		"signet operator recover --help")
+}
+
+// warnOfMovedNodes names the nodes that may lack a leader only because their addresses have changed.
+func warnOfMovedNodes(c *cli.Env, nodes ...status) {
+	moved := false
+	for _, s := range nodes {
+		if s.Health.AddressWarning != "" {
+			moved = true
+			c.Note("warning: " + cli.Printable(s.Health.AddressWarning))
+		}
+	}
+
+	if moved {
+		c.Note("a changed address needs no recovery; if all nodes have moved, list their current API addresses in " +
+			"retry_join on each node, and see docs/restart.md")
+	}
 }
 
 // logProgress says how much of the Raft log the node has applied.

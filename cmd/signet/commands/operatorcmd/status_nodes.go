@@ -86,6 +86,7 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	if !explainedQuorum {
 		warnOfLostQuorum(c, responded...)
 	}
+	warnOfMovedNodes(c, responded...)
 	if sealed {
 		return cli.ErrSealedShown
 	}

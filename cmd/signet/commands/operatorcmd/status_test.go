@@ -34,6 +34,21 @@ func TestStatusExplainsALostQuorum(t *testing.T) {
 	}
 }
 
+func TestStatusNamesVaultOnlyInAPipe(t *testing.T) {
+	t.Parallel()
+	s := status{
+		Seal:   wire.SealStatus{Waiting: "the cause"},
+		Health: wire.Health{Reason: wire.Sealed, Why: "Vault is sealed: the cause"},
+	}
+
+	if got, want := s.explanation(), "the server is sealed: the cause"; got != want {
+		t.Errorf("at a terminal: got %q, want %q", got, want)
+	}
+	if got, want := s.health(), "not serving: sealed (Vault is sealed: the cause)"; got != want {
+		t.Errorf("in a pipe: got %q, want %q", got, want)
+	}
+}
+
 func TestLongHealthKeepsOtherRowsAligned(t *testing.T) {
 	t.Parallel()
 	reason := strings.Repeat("long ", 40)
