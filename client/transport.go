@@ -29,7 +29,7 @@ func newTransport(cfg Config, tlsConfig *tls.Config) *http.Transport {
 	}
 	keepAlive := net.KeepAliveConfig{Enable: true, Idle: probeAfter, Interval: probeTimeout / 5, Count: 5}
 	return &http.Transport{
-		Proxy:                 http.ProxyFromEnvironment,
+		Proxy:                 onlyForHTTPS(http.ProxyFromEnvironment),
 		DialContext:           (&net.Dialer{Timeout: dial, KeepAliveConfig: keepAlive}).DialContext,
 		TLSClientConfig:       tlsConfig.Clone(), // a transport adds its protocols to it
 		TLSHandshakeTimeout:   handshake,
@@ -38,6 +38,20 @@ func newTransport(cfg Config, tlsConfig *tls.Config) *http.Transport {
 		ExpectContinueTimeout: time.Second,
 		// Disable compression, because a compressed response could expand past the size limit.
 		DisableCompression: true,
+	}
+}
+
+// proxyFunc is the type of http.Transport.Proxy.
+type proxyFunc = func(*http.Request) (*url.URL, error)
+
+// onlyForHTTPS keeps plain HTTP requests away from a proxy, which could read their tokens. Docker often sets HTTP_PROXY
+// in the containers from which a development node is used.
+func onlyForHTTPS(proxy proxyFunc) proxyFunc {
+	return func(r *http.Request) (*url.URL, error) {
+		if r.URL.Scheme != "https" {
+			return nil, nil
+		}
+		return proxy(r)
 	}
 }
 

@@ -18,7 +18,9 @@ const searchInterval = time.Second
 func (s *Service) RunAddressSearch(ctx context.Context) {
 	for len(s.cfg.Peers) > 0 && ctx.Err() == nil {
 		lacksLeader := s.store.MemberList() != nil && s.store.Leaderless() >= probeAfter
-		if lacksLeader || s.outdatedAddress() != "" {
+		expectsLeader := !s.replica.Excluded()
+		moved := s.outdatedAddress() != ""
+		if moved || (lacksLeader && expectsLeader) {
 			var asking sync.WaitGroup
 			for _, peer := range s.cfg.Peers {
 				asking.Go(func() { s.locate(ctx, peer) })

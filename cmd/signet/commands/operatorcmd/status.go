@@ -156,8 +156,8 @@ func warnOfMovedNodes(c *cli.Env, nodes ...status) {
 	}
 
 	if moved {
-		c.Note("a changed address needs no recovery; if all nodes have moved, list their current API addresses in " +
-			"retry_join on each node, and see docs/restart.md")
+		c.Note("if the nodes have only moved and none is lost, you don't need a recovery; list their current API " +
+			"addresses in retry_join on each node, and see docs/restart.md")
 	}
 }
 

@@ -186,8 +186,9 @@ func printReady(f serverFlags, node server.Status, stdout, stderr io.Writer) err
 }
 
 const exposedWarning = `warning: this development node listens on %s without TLS, and accepts any host name.
-Anyone who can reach the port and knows or guesses the root token has full access, and so
-does a web page in your browser. Publish a container's port only on 127.0.0.1.
+Anyone who can reach the port and knows the root token has full access, including web pages in
+your browser. They can also write log files as your user, and reach this machine's loopback
+services. Publish a container's port only on 127.0.0.1.
 In another container, use this container's name in SIGNET_ADDR, and set SIGNET_ALLOW_HTTP=true.
 
 `
