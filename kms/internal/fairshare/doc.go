@@ -1,4 +1,5 @@
-// Package fairshare limits how much CPU-heavy work runs concurrently, and lets callers take turns at it.
+// Package fairshare limits how much CPU-heavy work runs concurrently, and lets callers take turns at it. If clients
+// keep giving up, it rejects the excess early, so that the remaining work finishes in time.
 //
 // It never runs or interrupts the work, and doesn't decide which work is expensive.
 //

@@ -23,15 +23,18 @@ type Job struct {
 	Limiter  *Limiter
 	Caller   Caller
 	Canceled <-chan struct{} // closed when nobody wants the result anymore; may be nil
-	MaxWait  time.Duration   // the longest wait for one turn; 0 means no limit
+	MaxWait  time.Duration   // the longest wait for one turn; 0 means no limit, even during overload
 
-	slot *slot // nil unless the job is running
+	slot    *slot     // nil unless the job is running
+	began   time.Time // when the job asked for its first turn
+	hadTurn bool
 }
 
 // Acquire waits for a slot for one operation. Call release afterward, and don't wait for a disk or the network before
 // that. If the job already holds a slot, the operation uses that slot, and release does nothing.
 //
-// Errors: errs.Busy after MaxWait, and errs.ClientLeft if the job is canceled while it waits.
+// Errors: errs.Busy after MaxWait, or sooner during overload, and errs.ClientLeft if the job is canceled while it
+// waits.
 func (j *Job) Acquire() (release func(), err error) {
 	if j == nil || j.slot != nil {
 		return func() {}, nil
@@ -53,7 +56,14 @@ func (j *Job) Continue() error {
 	}
 	j.Release()
 
-	s, place := j.Limiter.enter(j.Caller)
+	if j.began.IsZero() {
+		j.began = time.Now()
+	}
+	s, place := j.Limiter.enter(j.Caller, waiter{
+		began:     j.began,
+		resumed:   j.hadTurn,
+		sheddable: j.MaxWait > 0 && !j.hadTurn,
+	})
 	if s == nil {
 		var err error
 		if s, err = j.wait(place); err != nil {
@@ -61,6 +71,7 @@ func (j *Job) Continue() error {
 		}
 	}
 	j.slot = s
+	j.hadTurn = true
 
 	// Go prefers goroutines that have just been woken, so a chain of jobs that wake each other would starve the
 	// goroutines that network events have made runnable. See DESIGN.md.
@@ -99,12 +110,19 @@ func (j *Job) wait(place *entry) (*slot, error) {
 	for {
 		select {
 		case s := <-place.granted:
+			if s == nil {
+				return nil, failure
+			}
 			return s, nil
 		case <-canceled:
+			j.Limiter.noteLoss(place)
 			canceled = nil
 			failure = errs.ClientLeft
 			giveUp = time.After(halfCloseGrace - time.Since(began))
 		case <-giveUp:
+			if errors.Is(failure, errTimeout) {
+				j.Limiter.noteLoss(place)
+			}
 			if s := j.Limiter.leave(place); s != nil {
 				return s, nil
 			}

@@ -48,7 +48,7 @@ func (l *Limiter) Waiting() int {
 }
 
 // enter returns either a free slot or a place in the queue.
-func (l *Limiter) enter(caller Caller) (*slot, *entry) {
+func (l *Limiter) enter(caller Caller, w waiter) (*slot, *entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -59,9 +59,31 @@ func (l *Limiter) enter(caller Caller) (*slot, *entry) {
 		return s, nil
 	}
 
+	w.granted = make(chan *slot, 1)
+	w.line = l.queue.lineFor(caller)
+	if w.resumed && w.line == &l.queue {
+		w.line = nil // one group's batch must neither pass the other groups nor cause their rejection
+	}
+
 	l.waiting++
 	member := l.queue.child(caller.Group).child(caller.Member)
-	return nil, member.push(&entry{granted: make(chan *slot, 1)})
+	place := member.push(&entry{waiter: w})
+
+	overloaded := w.line != nil && w.line.losses.overloaded()
+	switch {
+	case overloaded && w.resumed:
+		place.expedite()
+	case overloaded:
+		l.shed(w.line)
+	}
+	return nil, place
+}
+
+// dequeue ends a job's wait, and gives it the slot s. If s is nil, the job is rejected.
+func (l *Limiter) dequeue(place *entry, s *slot) {
+	place.remove()
+	l.waiting--
+	place.granted <- s
 }
 
 // leave gives up a place in the queue. If the job has been granted a slot in the meantime, leave returns that slot.
@@ -87,6 +109,7 @@ func (l *Limiter) release(s *slot, holder Caller) {
 
 	if l.waiting == 0 {
 		l.free = append(l.free, s)
+		l.queue.losses = losses{} // any overload is over; groups and members forget theirs by being removed
 		return
 	}
 
@@ -97,8 +120,5 @@ func (l *Limiter) release(s *slot, holder Caller) {
 	}
 
 	member := group.next()
-	place := member.next()
-	place.remove()
-	l.waiting--
-	place.granted <- s
+	l.dequeue(member.next(), s)
 }

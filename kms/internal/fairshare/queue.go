@@ -1,6 +1,9 @@
 package fairshare
 
-import "container/list"
+import (
+	"container/list"
+	"time"
+)
 
 // entry is a node in the tree of waiting jobs. The root's children are groups, their children are members, and the
 // leaves are jobs. A group or a member exists only while it has a waiting job. The zero value is an empty root.
@@ -11,8 +14,43 @@ type entry struct {
 
 	order    list.List         // the children, in the order of their next turns
 	children map[string]*entry // name → child; nil for a member, because jobs have no names
+	losses   losses            // of the jobs whose line this is
 
-	granted chan *slot // in a leaf, receives the job's slot
+	waiter // set only in a leaf
+}
+
+// waiter is a job's wait for one turn.
+type waiter struct {
+	granted   chan *slot // receives the job's slot, or nil if the job is shed
+	began     time.Time  // when the job asked for its first turn
+	resumed   bool       // the job has had a turn
+	sheddable bool       // the job may be rejected before its MaxWait
+
+	// line is the lowest ancestor that existed when the job arrived: its member if it waits behind that member's jobs,
+	// its group if it waits behind other members, and otherwise the root. It is nil if overload doesn't apply to the job.
+	line *entry
+}
+
+func (w *waiter) age() time.Duration { return time.Since(w.began) }
+
+// lineFor returns the line that a job of the caller would join. e must be the root.
+func (e *entry) lineFor(caller Caller) *entry {
+	group := e.children[caller.Group]
+	if group == nil {
+		return e
+	}
+	if member := group.children[caller.Member]; member != nil {
+		return member
+	}
+	return group
+}
+
+// firstJob returns the leaf at or below e whose turn is next. There must be one.
+func (e *entry) firstJob() *entry {
+	for e.order.Len() > 0 {
+		e = e.order.Front().Value.(*entry)
+	}
+	return e
 }
 
 // child returns the group or member with the given name, and adds it if necessary.
