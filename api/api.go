@@ -23,6 +23,8 @@ type (
 	Connection = rest.Connection
 	Networks   = rest.Networks
 	Proxies    = rest.Proxies
+
+	MemoryLimits = rest.MemoryLimits
 )
 
 // RestartingNode responds for a sealed node while it restarts.

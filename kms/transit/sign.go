@@ -162,3 +162,14 @@ func (s *signer) sign(r *keyRequest, v *keystate.KeyVersion, it *Item) (signatur
 	}
 	return r.use.Derive(it.Context.Bytes, false).Sign(v, s.options, input)
 }
+
+// HasLongSignatures reports whether a signature of the key can take several KiB.
+func HasLongSignatures(c *node.Call, ref KeyRef) bool {
+	m := c.View.Mount(ref.Mount + "/")
+	if m == nil {
+		return false
+	}
+
+	k := c.View.Key(m.UUID, ref.Name)
+	return k != nil && k.Type.MLDSA()
+}

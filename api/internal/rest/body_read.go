@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Limits on request bodies. Sizes are in bytes.
+// Limits on request bodies. Sizes are in bytes. A memory limit reduces the budgets; see [MemoryLimits].
 const (
 	ControlBody = 1 << 20  // maximum body size on administrative routes, and on those that need no token
 	DataBody    = 32 << 20 // maximum body size on routes that process data, such as encrypt and sign
@@ -59,6 +59,9 @@ func (rq *Request) receiveBody(from *budget) (*body, error) {
 	limit := max(rq.Route.Body, 0)
 	if r.ContentLength > limit {
 		return nil, rq.Route.tooLarge()
+	}
+	if err := rq.Server.checkBodyFits(r.ContentLength); err != nil {
+		return nil, err
 	}
 	if r.ContentLength > smallBody {
 		rq.extendDeadlines()

@@ -24,6 +24,7 @@ func newBudget(capacity, small int64) *budget {
 // holder can therefore take at most half of the pool, which leaves room for new clients.
 type pool struct {
 	capacity int64
+	withheld atomic.Int64 // the part of capacity for which the memory limit leaves no room
 	used     atomic.Int64
 	held     [holderEntries]atomic.Int64 // hash of holder → bytes reserved; holders that collide share a limit
 }
@@ -35,7 +36,7 @@ const holderEntries = 4096
 type holders struct{ source, token uint16 }
 
 func (p *pool) acquire(n int64, by holders) bool {
-	free := p.capacity - p.used.Add(n)
+	free := p.capacity - p.withheld.Load() - p.used.Add(n)
 	fits := free >= 0
 	for _, entry := range [...]uint16{by.source, by.token} {
 		if entry != 0 && p.held[entry].Add(n) > free {
@@ -126,6 +127,7 @@ type reservation struct {
 	large  int64 // bytes reserved in the memory pool for large bodies and responses
 	units  int   // weight held in the Server.work semaphore, which limits concurrent large requests
 	bypass int64 // bytes reserved in Server.bypass, the allowance for bodies that skip that semaphore
+	items  int64 // bytes that ReserveItems has accounted for
 }
 
 // retainMemory keeps the body's memory reservation until the response is sent. The reservation then
@@ -168,6 +170,9 @@ func (rq *Request) reserveResponse(length int) error {
 
 // Reserve reserves n more bytes for the request, or returns errOverloaded.
 func (rq *Request) Reserve(n int64) error {
+	if n > block {
+		rq.Server.fitLargePool()
+	}
 	if !rq.Server.bodies.large.acquire(n, rq.holders()) {
 		return errOverloaded
 	}
@@ -198,6 +203,9 @@ func (rq *Request) release() {
 	rq.doneWorking()
 	if rq.small != 0 {
 		rq.Server.bodies.small.release(rq.small, rq.by)
+	}
+	if rq.large > block {
+		rq.Server.fitLargePool()
 	}
 	if rq.large != 0 {
 		rq.Server.bodies.large.release(rq.large, rq.by)

@@ -58,6 +58,11 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 		return err
 	}
 
+	if rq.Server.Config.Memory.exist() && !rq.anonymous() {
+		if err := rq.ReserveItems(batchSize(in), itemMemory); err != nil {
+			return err
+		}
+	}
 	return rq.limitItems(b, in)
 }
 

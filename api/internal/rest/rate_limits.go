@@ -62,13 +62,16 @@ func (rq *Request) limitItems(b *body, in any) error {
 		return nil
 	}
 	b.counted = true
-	return rq.Server.KMS.Quota.LimitItems(rq.Call, func() int {
-		// Reflection covers every route that takes a batch, and runs only if such a limit exists.
-		if request := reflect.ValueOf(in).Elem(); request.Kind() == reflect.Struct {
-			if batch := request.FieldByName("BatchInput"); batch.Kind() == reflect.Slice {
-				return batch.Len()
-			}
+	return rq.Server.KMS.Quota.LimitItems(rq.Call, func() int { return batchSize(in) })
+}
+
+// batchSize returns the number of items in the decoded request that in points to. It uses reflection to cover every
+// route that takes a batch, so call it only if a limit needs the result.
+func batchSize(in any) int {
+	if request := reflect.ValueOf(in).Elem(); request.Kind() == reflect.Struct {
+		if batch := request.FieldByName("BatchInput"); batch.Kind() == reflect.Slice {
+			return batch.Len()
 		}
-		return 0
-	})
+	}
+	return 0
 }

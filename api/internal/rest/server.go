@@ -46,6 +46,8 @@ type Config struct {
 	// CertificateExpiry returns the expiry time of the listener's certificate, for metrics. It is
 	// nil without TLS.
 	CertificateExpiry func() time.Time
+	// Memory determines the budgets for request bodies.
+	Memory MemoryLimits
 }
 
 // Server is the API's http.Handler. It is safe for concurrent use.
@@ -60,24 +62,27 @@ type Server struct {
 	publicBodies *budget     // memory budget for unauthenticated requests
 	work         workLimiter // limits concurrent large requests
 	bypass       pool        // memory for small requests that skip the work limiter
+	data         dataGauge   // the memory that is not available for requests
 	draining     atomic.Bool
 	metrics      *metrics
 }
 
 // NewServer returns a Server for cfg.Service that serves the routes of the given areas.
 func NewServer(cfg Config, areas []Area) *Server {
+	scale := cfg.Memory.scale
 	s := &Server{
 		Config:       cfg,
 		KMS:          cfg.Service,
 		Log:          cfg.Logger.Named("api"),
 		seed:         maphash.MakeSeed(),
-		bodies:       newBudget(bodyBudget, smallBodyBudget),
-		publicBodies: newBudget(publicBudget, smallPublicBudget),
+		bodies:       newBudget(bodyBudget, scale(smallBodyBudget)),
+		publicBodies: newBudget(scale(publicBudget), scale(smallPublicBudget)),
 		work:         newWorkLimiter(),
-		bypass:       pool{capacity: bypassBudget},
+		bypass:       pool{capacity: scale(bypassBudget)},
 		metrics:      newMetrics(cfg),
 	}
 	s.router = s.newRouter(areas)
+	s.fitLargePool()
 	return s
 }
 

@@ -41,6 +41,11 @@ func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
 	if transit.SignsSingly(rq.Call, keyRef(rq)) {
 		rq.W.Header().Del(wire.HeaderCoalesce)
 	}
+	if batch && transit.HasLongSignatures(rq.Call, keyRef(rq)) {
+		if err := rq.ReserveItems(len(items), rest.LargeItemMemory); err != nil {
+			return nil, err
+		}
+	}
 	options := signOptions(rq, &in.SignOptions)
 	options.AuditClaims = in.AuditClaims
 	results, err := rq.Server.KMS.Transit.Sign(rq.Call, keyRef(rq), options, items, batch)

@@ -113,11 +113,12 @@ func notifySystemd(logger hclog.Logger, state string) {
 // would need twice its size. A small heap is collected more often, but each collection is short.
 const gcPercent = 60
 
-// tuneGC sets the garbage collector's target unless GOGC does. GOMEMLIMIT applies in both cases.
+// tuneGC sets the garbage collector's target unless GOGC does, and its memory limit unless GOMEMLIMIT does.
 func tuneGC() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
+	followCgroup()
 }
 
 // logRSA loads libcrypto, so that no request waits for that, and logs which library does RSA. The

@@ -169,6 +169,7 @@ func (p *process) runNode(ctx context.Context) (next *handover, err error) {
 	handling.Service, handling.Logger, handling.BuildDate = service, logger, o.BuildDate
 	handling.Listener, handling.RefusedConnections = listener.Addr().(*net.TCPAddr).AddrPort(), refused.Load
 	handling.Admit = admitter(cfg)
+	handling.Memory = requestMemory(logger)
 	server := api.New(handling)
 	web := trackConnections(server.HTTPServer())
 	served := make(chan error, 1)

@@ -1,0 +1,132 @@
+package rest
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+const mib = 1 << 20
+
+func TestLargePoolFollowsTheLimits(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		name             string
+		limits           MemoryLimits
+		dataMiB, wantMiB int64
+	}{
+		{"an empty node in 512 MiB", MemoryLimits{Hard: 412 * mib}, 10, 196},
+		{"stored data takes its place", MemoryLimits{Hard: 412 * mib}, 110, 96},
+		{"every body can be in processing", MemoryLimits{Hard: 412 * mib}, 234, 20},
+		{"no memory is left", MemoryLimits{Hard: 412 * mib}, 500, minLargePool / mib},
+		{"a soft limit", MemoryLimits{Soft: 412 * mib}, 10, 196},
+		{"an exceeded soft limit admits the largest body", MemoryLimits{Soft: 50 * mib}, 500, 96},
+		{"a soft limit above the hard one", MemoryLimits{Hard: 412 * mib, Soft: 4096 * mib}, 10, 196},
+		{"a large limit", MemoryLimits{Hard: 4096 * mib}, 1000, 2776},
+	} {
+		if got := tc.limits.largePool(tc.dataMiB*mib) / mib; got != tc.wantMiB {
+			t.Errorf("%s: %d MiB fit, want %d", tc.name, got, tc.wantMiB)
+		}
+	}
+}
+
+func TestDataGaugeIgnoresLargeRequests(t *testing.T) {
+	t.Parallel()
+	var gauge dataGauge
+	for _, step := range []struct {
+		name string
+		heap heapSample
+		busy bool
+		want int64
+	}{
+		{"a quiet node", heapSample{cycles: 1, live: 50}, false, 50},
+		{"during large requests", heapSample{cycles: 2, live: 300}, true, 50},
+		{"after them, without a collection", heapSample{cycles: 2, live: 300}, false, 50},
+		{"a collection that began during them", heapSample{cycles: 3, live: 200}, false, 50},
+		{"the data has grown", heapSample{cycles: 4, live: 80}, false, 80},
+		{"the data shrinks during large requests", heapSample{cycles: 5, live: 60}, true, 60},
+	} {
+		if got := gauge.update(step.heap, step.busy); got != step.want {
+			t.Errorf("%s: the estimate is %d, want %d", step.name, got, step.want)
+		}
+	}
+}
+
+// newServerWithin returns a server with the signing key web.
+func newServerWithin(t *testing.T, limits MemoryLimits) *Server {
+	t.Helper()
+	service := newServer(t).KMS
+	s := NewServer(Config{Service: service, Logger: hclog.NewNullLogger(), Memory: limits}, TestAreas(service))
+	wantReply(t, do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ed25519"}`), http.StatusOK, "")
+	return s
+}
+
+func batchOf(items int, item string) string {
+	return `{"batch_input":[` + strings.Repeat(item+",", items-1) + item + `]}`
+}
+
+func TestNodeWithoutSpareMemory(t *testing.T) {
+	t.Parallel()
+	s := newServerWithin(t, MemoryLimits{Hard: 1})
+	padded := func(size int) string { return `{"input":"aGk="}` + strings.Repeat(" ", size) }
+
+	wantReply(t, do(s, "POST", "/v1/transit/sign/web", rootToken, padded(ControlBody)), http.StatusOK, "")
+
+	w := do(s, "POST", "/v1/transit/sign/web", rootToken, padded(minLargePool/2))
+	wantReply(t, w, http.StatusServiceUnavailable, "overloaded")
+	if !strings.Contains(w.Body.String(), "memory limit") {
+		t.Errorf("the error doesn't name the memory limit: %s", w.Body)
+	}
+}
+
+func TestBatchItemsNeedMemory(t *testing.T) {
+	t.Parallel()
+	const item = `{"input":"aGk="}`
+	s := newServerWithin(t, MemoryLimits{Hard: 1})
+	wantReply(t, do(s, "POST", "/v1/transit/keys/long", rootToken, `{"type":"ml-dsa-44"}`), http.StatusOK, "")
+
+	s.fitLargePool()
+	const taken = minLargePool - 1*mib // one client can have half of the rest
+	if !s.bodies.large.acquire(taken, holders{}) {
+		t.Fatal("the pool is in use")
+	}
+
+	for _, tc := range []struct {
+		path, body string
+		want       int
+	}{
+		{"transit/sign/web", batchOf(100, item), http.StatusOK},
+		{"transit/sign/web", batchOf(1000, item), http.StatusServiceUnavailable},
+		{"transit/sign/long", batchOf(100, item), http.StatusServiceUnavailable},
+		{"jwt/sign/acme/access", batchOf(100, "{}"), http.StatusServiceUnavailable},
+	} {
+		if w := do(s, "POST", "/v1/"+tc.path, rootToken, tc.body); w.Code != tc.want {
+			t.Errorf("%d bytes to %s got %d, want %d", len(tc.body), tc.path, w.Code, tc.want)
+		}
+	}
+
+	s.bodies.large.release(taken, holders{})
+	if used := s.bodies.used(); used != 0 {
+		t.Errorf("%d bytes weren't released", used)
+	}
+}
+
+func TestOneBatchAlwaysFits(t *testing.T) {
+	t.Parallel()
+	s := newServerWithin(t, MemoryLimits{Hard: 1})
+	rq := &Request{Server: s, reservation: reservation{by: holders{source: 1}}}
+	if err := rq.ReserveItems(1000, LargeItemMemory); err != nil {
+		t.Errorf("the only batch on the node: %v", err)
+	}
+}
+
+func TestBatchItemsAreFreeWithoutALimit(t *testing.T) {
+	t.Parallel()
+	s := newServerWithin(t, MemoryLimits{})
+	if !s.bodies.large.acquire(s.bodies.large.capacity, holders{}) {
+		t.Fatal("the pool is in use")
+	}
+	wantReply(t, do(s, "POST", "/v1/transit/sign/web", rootToken, batchOf(100, `{"input":"aGk="}`)), http.StatusOK, "")
+}
