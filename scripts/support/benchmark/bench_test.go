@@ -41,6 +41,7 @@ func TestQuickRun(t *testing.T) {
 		`\| the console's first page of keys \| \d[\d,.]* \| \d\d \|`, // less than 100 KB
 		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
 		`\| Signet( \| [^|]+){4} \| \d+ of \d`,
+		`\| Signet \| [^|]+ \| 3 \| \*\*\d+%`,
 		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,
 		`\| 80 ms \| longest time without a signature \| [^|]+ \| \d`,
 	}
@@ -50,6 +51,9 @@ func TestQuickRun(t *testing.T) {
 	}
 	if !bytes.Contains(progress.Bytes(), []byte("no device is measured")) {
 		want = append(want, `\| RSA-3072 in the device \| [^|]+\| \*\*\d`)
+	}
+	if !bytes.Contains(progress.Bytes(), []byte("no memory limit is measured")) {
+		want = append(want, `\| Signet \| \*\*yes\*\* \| \d`)
 	}
 	for _, op := range allOperations() {
 		if op.on[0] == signet {

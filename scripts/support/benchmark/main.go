@@ -34,6 +34,8 @@ type bench struct {
 	Growth     []growthRow
 	Inventory  []inventoryRow
 	Neighbor   []neighborRow
+	Overload   []overloadRow
+	Memory     []memoryRow
 	Failover   []failoverRow
 
 	dir            string
@@ -52,7 +54,7 @@ type scale struct {
 	Turn                        time.Duration // the load on one server in one round
 	Rejoin                      time.Duration // the time that a cluster rests before a kill
 	Rest                        time.Duration // the length of one measurement of an idle node
-	Flood                       time.Duration // the length of the noisy neighbor's load
+	Flood                       time.Duration // the length of a flood; that of large requests is three times as long
 }
 
 func main() {
@@ -149,7 +151,8 @@ func (b *bench) run(only string) error {
 		measure func(context.Context) error
 	}{
 		{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"device", b.device},
-		{"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor}, {"failover", b.failover},
+		{"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor}, {"overload", b.overload},
+		{"failover", b.failover},
 	} {
 		if only != "" && only != part.name {
 			continue

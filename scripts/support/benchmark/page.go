@@ -17,6 +17,7 @@ var page = template.Must(template.New("page").Funcs(template.FuncMap{"n": number
 
 // updatePage replaces one section of an existing page, after a run that measured only that part. The
 // new section begins by saying how it was measured, since the page's introduction describes another run.
+// If the page doesn't have the section yet, it goes before the method.
 func (b *bench) updatePage(file string) error {
 	const heading = "\n## "
 	var fresh, origin strings.Builder
@@ -33,9 +34,17 @@ func (b *bench) updatePage(file string) error {
 		return err
 	}
 	sections := strings.Split(string(old), heading)
-	i := slices.IndexFunc(sections, func(s string) bool { return strings.HasPrefix(s, title+"\n") })
+	find := func(title string) int {
+		return slices.IndexFunc(sections, func(s string) bool { return strings.HasPrefix(s, title+"\n") })
+	}
+
+	i := find(title)
 	if i < 0 {
-		return fmt.Errorf("%s has no section %q; run the whole benchmark to write the page again", file, title)
+		i = find("Method")
+		if i < 0 {
+			return fmt.Errorf("%s has no section %q; run the whole benchmark to write the page again", file, title)
+		}
+		sections = slices.Insert(sections, i, "")
 	}
 	sections[i] = title + "\n" + origin.String() + body
 	return os.WriteFile(file, []byte(strings.Join(sections, heading)), 0o644)

@@ -40,7 +40,16 @@ func TestUpdateReplacesOneSection(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, got)
 		}
 	}
-	if got, err := update("# Performance" + after); err == nil || got != "# Performance"+after {
-		t.Errorf("a page without the section: %v\n%s", err, got)
+
+	got, err = update("# Performance\n" + after)
+	if err != nil {
+		t.Fatalf("a page without the section: %v", err)
+	}
+	if !strings.Contains(got, "\n## Failover\n") || !strings.HasSuffix(got, after) {
+		t.Errorf("the new section isn't before the method:\n%s", got)
+	}
+
+	if got, err := update("# Performance"); err == nil || got != "# Performance" {
+		t.Errorf("a page without any section: %v\n%s", err, got)
 	}
 }

@@ -55,6 +55,7 @@ const largeSegments = "  rotate_size = \"1GiB\"\n"
 
 // Without a seal, telemetry, service_registration or retry_join block, Vault has nobody to call.
 // A performance_multiplier of 1 gives it its shortest election timeouts. The default is 5.
+// By default, it rejects a JSON string of more than 1 MiB.
 const vaultConfig = `
 api_addr      = "https://%[1]s"
 cluster_addr  = "https://%[2]s"
@@ -65,6 +66,8 @@ listener "tcp" {
   cluster_address = %[5]q
   tls_cert_file   = %[3]q
   tls_key_file    = %[4]q
+
+  max_json_string_value_length = 33554432
 }
 storage "raft" {
   path                   = "."
