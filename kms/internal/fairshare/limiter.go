@@ -73,7 +73,7 @@ func (l *Limiter) enter(caller Caller, w waiter) (*slot, *entry) {
 	switch {
 	case overloaded && w.resumed:
 		place.expedite()
-	case overloaded:
+	case overloaded && w.sheddable:
 		l.shed(w.line)
 	}
 	return nil, place
@@ -120,5 +120,7 @@ func (l *Limiter) release(s *slot, holder Caller) {
 	}
 
 	member := group.next()
-	l.dequeue(member.next(), s)
+	place := member.next()
+	place.noteTurn()
+	l.dequeue(place, s)
 }

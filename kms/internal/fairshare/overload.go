@@ -17,6 +17,7 @@ type losses struct {
 	count    int
 	latest   time.Time
 	patience time.Duration // the age of the latest lost job
+	loser    string        // its member in a group's line, or its group in the root's line
 }
 
 // add records the loss of a job of the given age.
@@ -56,7 +57,35 @@ func (l *Limiter) noteLoss(place *entry) {
 	if age < minPatience || othersAreMorePatient {
 		return
 	}
-	place.line.losses.add(age)
+
+	// Callers share a group's line and the root's line, so one caller's losses must not get the others rejected.
+	losses := &place.line.losses
+	loser := place.branch()
+	sameCallerAgain := loser != place && losses.count > 0 && loser.name == losses.loser
+	if sameCallerAgain {
+		return
+	}
+	losses.loser = loser.name
+	losses.add(age)
+}
+
+// noteTurn forgets the losses of a job's line if the job has outwaited them, which shows that its clients are patient.
+func (e *entry) noteTurn() {
+	if !e.sheddable || e.line.losses.count == 0 {
+		return
+	}
+	if e.age() > e.line.losses.patience+lossInterval {
+		e.line.losses = losses{}
+	}
+}
+
+// branch returns the child of a job's line that contains the job, or that is the job.
+func (e *entry) branch() *entry {
+	child := e
+	for child.parent != e.line {
+		child = child.parent
+	}
+	return child
 }
 
 // shed rejects the jobs of an overloaded line that have waited too long, to make room for one that has just arrived.
@@ -87,10 +116,5 @@ func (e *entry) expedite() {
 	if e.age() >= 2*e.line.losses.waitLimit() {
 		return
 	}
-
-	child := e
-	for child.parent != e.line {
-		child = child.parent
-	}
-	e.line.order.MoveToFront(child.place)
+	e.line.order.MoveToFront(e.branch().place)
 }

@@ -124,6 +124,7 @@ func (c *clients) shareOfCapacity(d time.Duration) float64 {
 }
 
 func TestOverloadKeepsUsefulWork(t *testing.T) {
+	t.Parallel()
 	const length = 45 * time.Second // the limiter forgets its losses in between
 	for _, tc := range []struct {
 		name    string
@@ -211,6 +212,27 @@ func TestBurstIsServedInFull(t *testing.T) {
 			for range 10 {
 				quit(c, 1, time.Second)
 				c.arrive(1, 500*time.Millisecond)
+			}
+		},
+		"clients keep leaving while the queue grows": func(c *clients) {
+			for range 26 {
+				quit(c, 1, time.Second)
+				c.arrive(3, 150*time.Millisecond)
+			}
+		},
+		"another token keeps leaving while many tokens wait": func(c *clients) {
+			c.caller = manyTokens(1 << 30)
+			for range 25 {
+				c.requests.Go(func() {
+					for range 10 {
+						c.request()
+					}
+				})
+			}
+
+			quitter := newClients(c.limiter, func(int) Caller { return Caller{Member: "quitter"} }, 575*time.Millisecond)
+			for range 6 {
+				quitter.request()
 			}
 		},
 		"clients keep leaving immediately": func(c *clients) {

@@ -27,7 +27,7 @@ type waiter struct {
 	sheddable bool       // the job may be rejected before its MaxWait
 
 	// line is the lowest ancestor that existed when the job arrived: its member if it waits behind that member's jobs,
-	// its group if it waits behind other members, and otherwise the root. It is nil if overload doesn't apply to the job.
+	// its group if it waits behind other members, and otherwise the root. It is nil for a resumed job at the root.
 	line *entry
 }
 
