@@ -163,13 +163,19 @@ func (s *signer) sign(r *keyRequest, v *keystate.KeyVersion, it *Item) (signatur
 	return r.use.Derive(it.Context.Bytes, false).Sign(v, s.options, input)
 }
 
-// HasLongSignatures reports whether a signature of the key can take several KiB.
-func HasLongSignatures(c *node.Call, ref KeyRef) bool {
+// MLDSASignatureSize is about the length of the longest ML-DSA signature in base64.
+const MLDSASignatureSize = 6 << 10
+
+// LongSignatureSize returns about how many bytes a signature of the key has, or 0 if that is less than 1 KiB.
+func LongSignatureSize(c *node.Call, ref KeyRef) int {
 	m := c.View.Mount(ref.Mount + "/")
 	if m == nil {
-		return false
+		return 0
 	}
 
 	k := c.View.Key(m.UUID, ref.Name)
-	return k != nil && k.Type.MLDSA()
+	if k == nil || !k.Type.MLDSA() {
+		return 0
+	}
+	return MLDSASignatureSize
 }

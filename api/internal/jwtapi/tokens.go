@@ -94,8 +94,11 @@ func signJWT(rq *rest.Request, in *wire.JWTSignBody) (any, error) {
 	if rq.W.Header().Get(wire.HeaderCoalesce) != "" && jwt.SignsSingly(rq.Call, rq.Vars["issuer"]) {
 		rq.W.Header().Del(wire.HeaderCoalesce)
 	}
-	if err := rq.ReserveItems(len(reqs), rest.LargeItemMemory); err != nil {
-		return nil, err
+	if batch {
+		size := jwt.AddedTokenSize(rq.Call, rq.Vars["issuer"], rq.Vars["profile"])
+		if err := rq.ReserveItems(len(reqs), size); err != nil {
+			return nil, err
+		}
 	}
 	results, err := rq.Server.KMS.JWT.Sign(rq.Call, rq.Vars["issuer"], rq.Vars["profile"], reqs, in.Context, batch)
 	if err != nil {

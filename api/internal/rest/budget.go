@@ -146,6 +146,15 @@ func (rq *Request) retainMemory(b *body) error {
 		return nil
 	}
 	rq.large += n
+
+	// Thousands of small requests are waiting, and their goroutines take much more memory than their bodies.
+	overflowedSmallPool := n <= block
+	if overflowedSmallPool && rq.Server.Config.Memory.Hard != 0 {
+		if err := rq.Reserve(block); err != nil {
+			return err
+		}
+	}
+
 	if size := int64(len(b.buf)); size <= smallBody && rq.Server.bypass.acquire(size, rq.by) {
 		rq.bypass = size
 		return nil

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	runtimemetrics "runtime/metrics"
 	"sync"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -32,18 +33,17 @@ const (
 	// roomForLargestBody lets one client send DataBody bytes, even while its buffer grows in steps of one half.
 	roomForLargestBody = 3*DataBody + block + processingCost*DataBody
 
-	// quietPool is the most that the large pool can have in use without distorting a measurement of the heap.
-	quietPool = 4 << 20
+	// itemRetryInterval is how often a batch that can't be retried asks for memory again.
+	itemRetryInterval = 50 * time.Millisecond
 )
 
-// The memory that one item of a batch needs in addition to its part of the body, in bytes.
-const (
-	itemMemory      = 2 << 10 // its decoded forms, its audit hashes, and a short result
-	LargeItemMemory = 8 << 10 // the same with a JWT or an ML-DSA signature
-)
+// itemMemory is what one item of a batch needs in addition to its part of the body: its decoded forms, its audit
+// hashes, and a short result.
+const itemMemory = 2 << 10
 
 var errBodyExceedsMemory = errs.New(http.StatusServiceUnavailable, wire.Overloaded,
-	"this node's memory limit leaves no room for a body of this size; send less data, or raise the limit")
+	"this node's memory limit leaves no room for a body of this size, so retrying here won't help; "+
+		"send less data, or raise the limit")
 
 func (m MemoryLimits) exist() bool { return m != MemoryLimits{} }
 
@@ -60,7 +60,7 @@ func (m MemoryLimits) scale(fullSize int64) int64 {
 
 // largePool returns how many bytes of large bodies and responses fit beside the given amount of stored data.
 func (m MemoryLimits) largePool(data int64) int64 {
-	// Small and public bodies are processed quickly, so few of them need their full processingCost at the same time.
+	// Few small and public bodies need their full processingCost at the same time.
 	otherPools := m.scale(2*(smallBodyBudget+publicBudget) + processingCost*bypassBudget)
 
 	spare := int64(math.MaxInt64)
@@ -91,25 +91,34 @@ func sampleHeap() heapSample {
 
 // dataGauge estimates how much of the heap is stored data rather than large requests. It is safe for concurrent use.
 type dataGauge struct {
-	mu         sync.Mutex
-	data       int64
-	quietCycle uint64 // the first collection that can't have seen the large requests so far
+	mu   sync.Mutex
+	data int64
+
+	// The most that the large pool had in use since the collection with the number cycle, and since the one before it.
+	cycle              uint64
+	peak, previousPeak int64
 }
 
-// update returns the estimate. busy says whether large requests are using memory now.
-func (g *dataGauge) update(heap heapSample, busy bool) int64 {
+// update returns the estimate. used is how many bytes of the large pool are in use now. The stored data is at most the
+// live heap, and at least the part of it that the requests during the latest collection can't explain.
+func (g *dataGauge) update(heap heapSample, used int64) int64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if heap.cycles >= g.quietCycle && !busy {
-		g.data = heap.live
-	} else {
-		g.data = min(g.data, heap.live)
+	switch {
+	case heap.cycles == g.cycle+1:
+		g.previousPeak = g.peak
+		g.peak = 0
+	case heap.cycles > g.cycle:
+		g.previousPeak = 0
+		g.peak = 0
 	}
+	g.cycle = max(g.cycle, heap.cycles)
+	g.peak = max(g.peak, used)
 
-	if busy {
-		g.quietCycle = heap.cycles + 2 // the next one may already be running
-	}
+	reserved := max(g.peak, g.previousPeak)
+	requests := reserved + processingCost*min(reserved, DataBody)
+	g.data = min(max(g.data, heap.live-requests), heap.live)
 	return g.data
 }
 
@@ -121,7 +130,7 @@ func (s *Server) fitLargePool() int64 {
 	}
 
 	large := &s.bodies.large
-	data := s.data.update(sampleHeap(), large.used.Load() > quietPool)
+	data := s.data.update(sampleHeap(), large.used.Load())
 	fits := s.Config.Memory.largePool(data)
 	large.withheld.Store(max(large.capacity-fits, 0))
 	return fits
@@ -139,25 +148,53 @@ func (s *Server) checkBodyFits(length int64) error {
 	return nil
 }
 
-// ReserveItems reserves the given number of bytes for each item of a batch, because a short body can have many items
-// with long results. A later call adds only what is missing. It returns errOverloaded if the memory is in use.
-func (rq *Request) ReserveItems(items int, each int64) error {
-	total := int64(items) * each
-	if total <= max(rq.items, block) {
+// ReserveItems reserves memory for the items of a batch under a hard limit, because a short body can have many items
+// with long results. longResult is the size of each result in bytes, or 0 if it is short. A later call adds only what
+// is missing. ReserveItems returns errOverloaded if the memory is in use.
+func (rq *Request) ReserveItems(items, longResult int) error {
+	total := int64(items) * int64(itemMemory+longResult)
+	if rq.Server.Config.Memory.Hard == 0 || total <= max(rq.items, block) {
 		return nil
 	}
 
 	// The pool stops growing with the memory limit, so items are charged less in proportion to the memory beyond it.
-	// Without a limit, they are free.
-	capacity := rq.Server.bodies.large.capacity
+	large := &rq.Server.bodies.large
 	fits := rq.Server.fitLargePool()
-	charge := (total - rq.items) * capacity / max(fits, capacity)
+	charge := (total - rq.items) * large.capacity / max(fits, large.capacity)
 
-	// A batch that is alone on the node must always fit, and Reserve lets one client have half of the pool.
-	charge = min(charge, min(fits, capacity)/2-rq.large)
-	rq.items = total
+	// The size is only an estimate, so it must not keep out a batch that is alone on the node.
+	oneClientsShare := min(fits, large.capacity) / 2
+	charge = min(charge, oneClientsShare-rq.large)
 	if charge <= 0 {
 		return nil
 	}
-	return rq.Reserve(charge)
+
+	if err := rq.acquireForItems(charge); err != nil {
+		return err
+	}
+	rq.large += charge
+	rq.items = total
+	return nil
+}
+
+// acquireForItems takes n bytes from the large pool. A request that has spent a use of its token may not be able to
+// retry, so it waits for them until the route's timeout.
+func (rq *Request) acquireForItems(n int64) error {
+	large := &rq.Server.bodies.large
+	if large.acquire(n, rq.holders()) {
+		return nil
+	}
+	if rq.Call == nil || !rq.Call.UseConsumed {
+		return errOverloaded
+	}
+
+	ctx := rq.Context()
+	for !large.acquire(n, rq.holders()) {
+		select {
+		case <-ctx.Done():
+			return errOverloaded
+		case <-time.After(itemRetryInterval):
+		}
+	}
+	return nil
 }

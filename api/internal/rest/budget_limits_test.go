@@ -1,11 +1,17 @@
 package rest
 
 import (
+	"errors"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/kms"
 )
 
 const mib = 1 << 20
@@ -36,19 +42,20 @@ func TestDataGaugeIgnoresLargeRequests(t *testing.T) {
 	t.Parallel()
 	var gauge dataGauge
 	for _, step := range []struct {
-		name string
-		heap heapSample
-		busy bool
-		want int64
+		name       string
+		heap       heapSample
+		used, want int64
 	}{
-		{"a quiet node", heapSample{cycles: 1, live: 50}, false, 50},
-		{"during large requests", heapSample{cycles: 2, live: 300}, true, 50},
-		{"after them, without a collection", heapSample{cycles: 2, live: 300}, false, 50},
-		{"a collection that began during them", heapSample{cycles: 3, live: 200}, false, 50},
-		{"the data has grown", heapSample{cycles: 4, live: 80}, false, 80},
-		{"the data shrinks during large requests", heapSample{cycles: 5, live: 60}, true, 60},
+		{"a quiet node", heapSample{cycles: 1, live: 50}, 0, 50},
+		{"during large requests", heapSample{cycles: 2, live: 300}, 60, 50},
+		{"after them, without a collection", heapSample{cycles: 2, live: 300}, 0, 50},
+		{"a collection that began during them", heapSample{cycles: 3, live: 200}, 0, 50},
+		{"the data has grown", heapSample{cycles: 4, live: 80}, 0, 80},
+		{"the data shrinks during large requests", heapSample{cycles: 5, live: 60}, 10, 60},
+		{"the data grows during large requests", heapSample{cycles: 6, live: 500}, 10, 450},
+		{"much later", heapSample{cycles: 9, live: 480}, 0, 480},
 	} {
-		if got := gauge.update(step.heap, step.busy); got != step.want {
+		if got := gauge.update(step.heap, step.used); got != step.want {
 			t.Errorf("%s: the estimate is %d, want %d", step.name, got, step.want)
 		}
 	}
@@ -86,6 +93,13 @@ func TestBatchItemsNeedMemory(t *testing.T) {
 	const item = `{"input":"aGk="}`
 	s := newServerWithin(t, MemoryLimits{Hard: 1})
 	wantReply(t, do(s, "POST", "/v1/transit/keys/long", rootToken, `{"type":"ml-dsa-44"}`), http.StatusOK, "")
+	const issuer = `{"issuer":"https://acme.example"}`
+	wantReply(t, do(s, "POST", "/v1/jwt/issuers/acme", rootToken, issuer), http.StatusOK, "")
+	for name, note := range map[string]string{"short": "x", "long": strings.Repeat("x", 4000)} {
+		profile := `{"claims":{"forced":{"note":"` + note + `"}}}`
+		wantReply(t, do(s, "POST", "/v1/jwt/issuers/acme/profiles/"+name, rootToken, profile), http.StatusOK, "")
+	}
+	const claims = `{"sub":"ann","aud":"api"}`
 
 	s.fitLargePool()
 	const taken = minLargePool - 1*mib // one client can have half of the rest
@@ -100,10 +114,11 @@ func TestBatchItemsNeedMemory(t *testing.T) {
 		{"transit/sign/web", batchOf(100, item), http.StatusOK},
 		{"transit/sign/web", batchOf(1000, item), http.StatusServiceUnavailable},
 		{"transit/sign/long", batchOf(100, item), http.StatusServiceUnavailable},
-		{"jwt/sign/acme/access", batchOf(100, "{}"), http.StatusServiceUnavailable},
+		{"jwt/sign/acme/short", batchOf(100, claims), http.StatusOK},
+		{"jwt/sign/acme/long", batchOf(100, claims), http.StatusServiceUnavailable},
 	} {
 		if w := do(s, "POST", "/v1/"+tc.path, rootToken, tc.body); w.Code != tc.want {
-			t.Errorf("%d bytes to %s got %d, want %d", len(tc.body), tc.path, w.Code, tc.want)
+			t.Errorf("%d bytes to %s got %d, want %d: %.200s", len(tc.body), tc.path, w.Code, tc.want, w.Body)
 		}
 	}
 
@@ -117,16 +132,50 @@ func TestOneBatchAlwaysFits(t *testing.T) {
 	t.Parallel()
 	s := newServerWithin(t, MemoryLimits{Hard: 1})
 	rq := &Request{Server: s, reservation: reservation{by: holders{source: 1}}}
-	if err := rq.ReserveItems(1000, LargeItemMemory); err != nil {
+	if err := rq.ReserveItems(1000, 6<<10); err != nil {
 		t.Errorf("the only batch on the node: %v", err)
 	}
 }
 
-func TestBatchItemsAreFreeWithoutALimit(t *testing.T) {
+func TestBatchWaitsForMemoryAfterATokenUse(t *testing.T) {
 	t.Parallel()
-	s := newServerWithin(t, MemoryLimits{})
-	if !s.bodies.large.acquire(s.bodies.large.capacity, holders{}) {
-		t.Fatal("the pool is in use")
-	}
+	s := newServerWithin(t, MemoryLimits{Hard: 1})
+	synctest.Test(t, func(t *testing.T) {
+		rq := &Request{
+			Server:      s,
+			HTTP:        httptest.NewRequest("POST", "/", nil),
+			Route:       &Route{Timeout: QuickTimeout},
+			Call:        &kms.Call{UseConsumed: true},
+			reservation: reservation{by: holders{source: 1}},
+		}
+		defer rq.release()
+
+		s.bodies.large.used.Add(minLargePool)
+		if err := rq.ReserveItems(100, 0); !errors.Is(err, errOverloaded) {
+			t.Errorf("the pool stays full: got %v, want %v", err, errOverloaded)
+		}
+
+		time.AfterFunc(time.Second, func() { s.bodies.large.used.Add(-minLargePool) })
+		if err := rq.ReserveItems(100, 0); err != nil {
+			t.Errorf("the pool is free after a second: %v", err)
+		}
+	})
+}
+
+func TestOverflowingSmallBodiesPayForTheirRequests(t *testing.T) {
+	t.Parallel()
+	s := newServerWithin(t, MemoryLimits{Hard: 1})
+	s.bodies.small.used.Add(s.bodies.small.capacity)
+	wantReply(t, do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"aGk="}`), http.StatusOK, "")
+
+	s.bodies.large.used.Add(minLargePool - block) // leaves room for the body alone
+	w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"aGk="}`)
+	wantReply(t, w, http.StatusServiceUnavailable, "overloaded")
+}
+
+func TestBatchItemsAreFreeWithoutAHardLimit(t *testing.T) {
+	t.Parallel()
+	s := newServerWithin(t, MemoryLimits{Soft: 1})
+	s.bodies.large.used.Add(s.bodies.large.capacity)
 	wantReply(t, do(s, "POST", "/v1/transit/sign/web", rootToken, batchOf(100, `{"input":"aGk="}`)), http.StatusOK, "")
 }

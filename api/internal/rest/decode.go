@@ -58,8 +58,8 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 		return err
 	}
 
-	if rq.Server.Config.Memory.exist() && !rq.anonymous() {
-		if err := rq.ReserveItems(batchSize(in), itemMemory); err != nil {
+	if rq.Server.Config.Memory.Hard != 0 && !rq.anonymous() {
+		if err := rq.ReserveItems(batchSize(in), 0); err != nil {
 			return err
 		}
 	}

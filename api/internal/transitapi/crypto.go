@@ -41,8 +41,8 @@ func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
 	if transit.SignsSingly(rq.Call, keyRef(rq)) {
 		rq.W.Header().Del(wire.HeaderCoalesce)
 	}
-	if batch && transit.HasLongSignatures(rq.Call, keyRef(rq)) {
-		if err := rq.ReserveItems(len(items), rest.LargeItemMemory); err != nil {
+	if batch {
+		if err := rq.ReserveItems(len(items), transit.LongSignatureSize(rq.Call, keyRef(rq))); err != nil {
 			return nil, err
 		}
 	}

@@ -63,5 +63,10 @@ func requestMemory(logger hclog.Logger) api.MemoryLimits {
 	if limits != (api.MemoryLimits{}) {
 		logger.Info("memory is limited", "usable_in_cgroup_mib", limits.Hard>>20, "gomemlimit_mib", limits.Soft>>20)
 	}
+
+	collectsInTime := limits.Soft != 0 && limits.Soft <= limits.Hard
+	if limits.Hard != 0 && !collectsInTime {
+		logger.Warn("GOMEMLIMIT is too high for the cgroup's memory limit, so the node may be killed; unset it")
+	}
 	return limits
 }

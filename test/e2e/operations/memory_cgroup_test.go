@@ -130,6 +130,7 @@ func TestSmallCgroupRejectsWhatCannotFit(t *testing.T) {
 }
 
 func TestGOMEMLIMITOverridesTheCgroup(t *testing.T) {
+	apitest.Binary(t) // builds the server now, so that the compiler has no limit
 	t.Setenv("GOMEMLIMIT", "100MiB")
 	n := nodeInCgroup(t, 512)
 
@@ -137,4 +138,12 @@ func TestGOMEMLIMITOverridesTheCgroup(t *testing.T) {
 		return strings.Contains(n.Log(), "usable_in_cgroup_mib=412 gomemlimit_mib=100")
 	})
 	wantAllToSucceed(t, n, 1, "transit/encrypt/box", plaintextOf(largestBody))
+}
+
+func TestGOMEMLIMITAboveTheCgroupGetsAWarning(t *testing.T) {
+	apitest.Binary(t)
+	t.Setenv("GOMEMLIMIT", "512MiB")
+	n := nodeInCgroup(t, 512)
+
+	poll.Eventually(t, "the node warns", func() bool { return strings.Contains(n.Log(), "GOMEMLIMIT is too high") })
 }
