@@ -77,6 +77,11 @@ func limited(err error) bool {
 
 // isTerminal reports whether the caller's context has ended or the peer is not a Signet server.
 func isTerminal(err error) bool {
+	// The dialer's own timeout also matches context.DeadlineExceeded. It concerns only one node.
+	if failed := (*net.OpError)(nil); errors.As(err, &failed) && failed.Op == "dial" && failed.Timeout() {
+		return false
+	}
+
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrBadAnswer)
 }
 

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -85,6 +86,38 @@ func TestRetryUntilSuccess(t *testing.T) {
 	}
 	if len(s.requests()) != 3 || len(*waits) != 2 {
 		t.Errorf("requests %v, waits %v", s.requests(), *waits)
+	}
+}
+
+// A dial times out when a host is gone, or when DNS doesn't respond. Its error matches context.DeadlineExceeded,
+// although the caller's context hasn't ended.
+func TestDialTimeoutFailsOver(t *testing.T) {
+	t.Parallel()
+	for name, call := range map[string]func(*Client) error{"read": doRead, "write": doWrite} {
+		t.Run(name, func(t *testing.T) {
+			success := data(`{"signature":"vault:v1:AA==","name":"web","latest_version":2}`)
+			dials := 0
+			firstDialTimesOut := func(next http.RoundTripper) http.RoundTripper {
+				return transportFunc(func(r *http.Request) (*http.Response, error) {
+					dials++
+					if dials > 1 {
+						return next.RoundTrip(r)
+					}
+
+					expired := net.Dialer{Deadline: time.Unix(1, 0)}
+					_, err := expired.Dial("tcp", r.URL.Host)
+					return nil, err
+				})
+			}
+			client, _ := connect(t, Config{WrapTransport: firstDialTimesOut}, serve(t, success), serve(t, success))
+
+			if err := call(client); err != nil {
+				t.Fatalf("the call didn't fail over: %v", err)
+			}
+			if dials != 2 {
+				t.Errorf("%d attempts, want 2", dials)
+			}
+		})
 	}
 }
 
