@@ -41,13 +41,15 @@ VOLUME /var/lib/signet
 EXPOSE 8200 8201
 
 # A sealed node is healthy, because an orchestrator that restarted it would discard the shares entered so far.
-# The check works without the node's configuration, and adds nothing to its log:
-#   1. A container that runs something other than a server is healthy.
-#   2. A server must have a listening socket (state 0A), on any port.
+# The check works without the node's configuration:
+#   1. A container that runs something other than a server is healthy. The brackets keep grep from finding a grep.
+#   2. A server must have a listening socket (state 0A). The cluster port, 8201 or hex 2009, opens too early to count.
 #   3. Port 8200 must not hang. Any reply to a TLS handshake will do, including an error from plain HTTP.
+#      A plain HTTP request would make a node with TLS log a warning.
 HEALTHCHECK --interval=5s --timeout=15s --retries=6 --start-period=10m CMD \
-    grep -qszx server /proc/[0-9]*/cmdline || exit 0; \
-    awk -v user="$(id -u)" '$4 == "0A" && $8 == user { found = 1 } END { exit !found }' /proc/net/tcp* || exit 1; \
+    grep -qszx 'serve[r]' /proc/[0-9]*/cmdline || exit 0; \
+    awk -v user="$(id -u)" '$4 == "0A" && $8 == user && $2 !~ /:2009$/ { found = 1 } END { exit !found }' /proc/net/tcp* \
+      || exit 1; \
     timeout 10 openssl s_client -connect 127.0.0.1:8200 </dev/null >/dev/null 2>&1; \
     test $? != 124
 
