@@ -97,6 +97,37 @@ jobs:
         env:
           SIGNET_TEST_LIBCRYPTO: "1"
 
+  containers: # the image, the Compose file, and the chart on a real kubelet
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    needs: lint
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    env:
+      PREVIOUS_RELEASE: 98e29126 # 0.7.0
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          fetch-depth: 0 # the upgrade starts from a release in the history
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - name: Install the programs # the runner has Docker, Compose, containerd, and runc
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends conntrack containernetworking-plugins debian-archive-keyring \
+            debootstrap dpkg-dev libp11-kit-dev
+          micromamba create --yes --prefix "$RUNNER_TEMP/kubernetes" --override-channels --channel conda-forge \
+            kubernetes=1.34 etcd coredns kubernetes-helm
+          echo "$RUNNER_TEMP/kubernetes/bin" >>"$GITHUB_PATH"
+      - name: Build the previous release
+        run: |
+          git clone --quiet . "$RUNNER_TEMP/source"
+          git -C "$RUNNER_TEMP/source" checkout --quiet "$PREVIOUS_RELEASE"
+          "$RUNNER_TEMP/source/scripts/release" --platform linux/amd64 "$RUNNER_TEMP/previous"
+      - run: sudo env "PATH=$PATH" test/containers/run --previous "$RUNNER_TEMP/previous" "$RUNNER_TEMP/containers"
+
   go-generators: # clients that oapi-codegen and ogen generate from the OpenAPI document
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest

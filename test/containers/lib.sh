@@ -31,7 +31,10 @@ start_docker() {
 	python3 -m http.server --bind "$sandbox_address" --directory "$work/mirror" "${mirror##*:}" >mirror.log 2>&1 &
 
 	say '{}' >docker.json
-	dockerd --config-file docker.json --data-root "$work/docker" --exec-opt native.cgroupdriver=cgroupfs >docker.log 2>&1 &
+	export DOCKER_BUILDKIT=1
+	# No DNS server listens there, so the lookup of a stopped container fails immediately, as on a real network.
+	dockerd --config-file docker.json --data-root "$work/docker" --exec-opt native.cgroupdriver=cgroupfs \
+		--dns "$sandbox_address" >docker.log 2>&1 &
 	await docker info
 	await curl -fsS "$mirror/debian/Packages"
 
@@ -50,4 +53,17 @@ has_image() { docker image inspect "$1" >/dev/null 2>&1; }
 # save_image NAME writes localhost/signet:NAME and the pause image to images/NAME.tar, for the kubelet.
 save_image() {
 	docker save --output "$work/images/$1.tar" "localhost/signet:$1" localhost/pause:1
+}
+
+# make_go_image makes the stand-in for the Dockerfile's Go image, from the Debian stand-in, gcc, and this machine's Go.
+make_go_image() {
+	local name
+	name=$(grep -o 'golang:[^ ]*' "$root/Dockerfile")
+	docker build --quiet --tag "$name" --file - "$(realpath "$work/goroot")" <<END
+FROM debian:13-slim
+RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev && rm -rf /var/lib/apt/lists/*
+COPY . /usr/local/go
+ENV PATH=/usr/local/go/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+ENV GOPATH=/go GOTOOLCHAIN=local GOPROXY=$mirror/go GOSUMDB=off
+END
 }
