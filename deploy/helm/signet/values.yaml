@@ -1,6 +1,6 @@
 # See docs/kubernetes.md.
 
-# The image that you built from the release's Containerfile, with its tag or digest. Required.
+# The Signet image that you built, with its tag or digest. Required.
 image: ""
 imagePullSecrets: [] # names
 
@@ -26,12 +26,20 @@ storage:
   # The oldest records are pruned when the log takes three quarters of this.
   audit: 20Gi
 
+# The name of a PersistentVolumeClaim that you created for scheduled backups. Without it, the chart schedules none.
+# It needs the access mode ReadWriteMany, and must be writable for user 65532. Backups go to a directory with the
+# release's name. To change the schedule, set config.snapshots, such as {every: 6h, keep: 28}.
+backupClaim: ""
+
 # Additional settings of the server's file, in its JSON form, such as {log_level: debug}.
 config: {}
 # Additional variables, as in a container's env.
 env: []
 # Names of Secrets to mount at /etc/signet/secrets/NAME.
 secrets: []
+# Additional volumes and mounts, as in a Pod's volumes and a container's volumeMounts, such as for an HSM's library.
+extraVolumes: []
+extraVolumeMounts: []
 
 # Lets the nodes review the tokens of this Kubernetes cluster, for Kubernetes logins.
 kubernetesAuth: false
@@ -46,10 +54,12 @@ monitoring:
   # The labels by which your Prometheus selects the ServiceMonitor and the PrometheusRule.
   labels: {}
 
-# Set this to false only for testing. If Pods share a machine, losing that machine stops the cluster.
+# Set this to false only for testing, such as on kind. If Pods share a machine, losing that machine stops the cluster.
 onePodPerMachine: true
 nodeSelector: {}
 tolerations: []
+# If you add limits.memory, the node adapts to that limit, so you don't need to set GOMEMLIMIT. The limit must leave
+# room for all of your keys and tokens.
 resources:
   requests: {cpu: 500m, memory: 512Mi}
 podLabels: {}

@@ -29,6 +29,8 @@ func allOptions() []string {
 		`storage.class="fast"`, `storage.data="11Gi"`, `storage.audit="40Gi"`,
 		`config={"unauthenticated_metrics":true,"audit":{"keep_for":"400d"},"listener":{"tcp":{"max_connections":1000000}}}`,
 		`env=[{"name":"A","value":"b"}]`, `secrets=["sink.token"]`, `kubernetesAuth=true`,
+		`backupClaim="backups"`,
+		`extraVolumes=[{"name":"hsm","emptyDir":{}}]`, `extraVolumeMounts=[{"name":"hsm","mountPath":"/opt/hsm"}]`,
 		`monitoring.serviceMonitor=true`, `monitoring.tokenSecret="metrics"`, `monitoring.rules=true`, `monitoring.labels={"release":"prometheus"}`,
 		`onePodPerMachine=false`, `nodeSelector={"pool":"keys"}`, `tolerations=[{"key":"keys","operator":"Exists"}]`, `resources={"limits":{"memory":"2Gi"}}`,
 		`podLabels={"a":"b"}`, `podAnnotations={"a":"b"}`, `serviceAccountAnnotations={"a":"b"}`,
@@ -157,6 +159,10 @@ func TestChart(t *testing.T) {
 	t.Run("options", func(t *testing.T) {
 		t.Parallel()
 		testOptions(t, newRelease(t, c, "options"))
+	})
+	t.Run("backup claim", func(t *testing.T) {
+		t.Parallel()
+		testBackupClaimModes(t, newRelease(t, c, "backups"))
 	})
 	t.Run("pods", func(t *testing.T) {
 		t.Parallel()

@@ -36,6 +36,10 @@
     "cluster_address" "0.0.0.0:8201"
     "tls_cert_file" "/etc/signet/tls/tls.crt"
     "tls_key_file" "/etc/signet/tls/tls.key")) }}
+{{- /* Each release has its own directory, because a leader takes the newest file there for its last backup. */}}
+{{- if .Values.backupClaim }}
+  {{- $_ := set $own "snapshots" (dict "directory" (print "/var/backups/" .Release.Name)) }}
+{{- end }}
 {{- include "signet.refuseOverrides" (list "config" $own .Values.config) }}
 
 {{- $keep := printf "%dMiB" (mul 768 (trimSuffix "Gi" .Values.storage.audit)) }}
@@ -70,6 +74,30 @@
     {{- fail (printf "%s.%s must be a map" $path $name) }}
   {{- else }}
     {{- include "signet.refuseOverrides" (list (print $path "." $name) $value (get $theirs $name)) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Fails if the Pods can't all mount the backup claim, which would leave some of them unable to start.
+The claim can't be checked if it doesn't exist yet, or if Helm runs without a cluster.
+*/}}
+{{- define "signet.checkBackupClaim" -}}
+{{- with .Values.backupClaim }}
+  {{- $modes := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace . | dig "spec" "accessModes" list }}
+  {{- $sharedByMachines := has "ReadWriteMany" $modes }}
+  {{- $sharedOnOneMachine := and (has "ReadWriteOnce" $modes) (not $.Values.onePodPerMachine) }}
+  {{- if and $modes (not $sharedByMachines) (not $sharedOnOneMachine) }}
+    {{- fail (printf "backupClaim: the Pods can't all write to %q, because its access mode is %s; use a claim with ReadWriteMany" . (join ", " $modes)) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Fails if an extra volume has the name of one of the chart's, because Kubernetes may silently use the wrong one. */}}
+{{- define "signet.checkExtraVolumes" -}}
+{{- range .Values.extraVolumes }}
+  {{- if regexMatch "^(data|audit|backups|config|tls|join|pin|secret-[0-9]+)$" .name }}
+    {{- fail (printf "extraVolumes: the chart has its own volume named %q; choose another name" .name) }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -1,4 +1,6 @@
 {{- $labels := include "signet.labels" . }}
+{{- include "signet.checkBackupClaim" . }}
+{{- include "signet.checkExtraVolumes" . }}
 {{- $config := include "signet.config" . -}}
 apiVersion: v1
 kind: ConfigMap
@@ -66,7 +68,8 @@ spec:
             matchLabels: {{ $labels }}
       containers:
         - name: signet
-          image: {{ required "set image to the image that you built from the release's Containerfile" .Values.image | quote }}
+          image: {{ required "set image to the Signet image that you built" .Values.image | quote }}
+          # There is no command, because that would replace the image's init process.
           args: [server, --config, /etc/signet/config/signet.json]
           env:
             - name: POD_NAME
@@ -121,6 +124,12 @@ spec:
             {{- range $i, $name := .Values.secrets }}
             - {name: secret-{{ $i }}, mountPath: "/etc/signet/secrets/{{ $name }}", readOnly: true}
             {{- end }}
+            {{- if .Values.backupClaim }}
+            - {name: backups, mountPath: /var/backups}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       # 288 is 0440: the files belong to root and fsGroup, and the node refuses those that others can read.
       volumes:
         - name: config
@@ -137,6 +146,13 @@ spec:
         {{- range $i, $name := .Values.secrets }}
         - name: secret-{{ $i }}
           secret: {secretName: {{ quote $name }}, defaultMode: 288}
+        {{- end }}
+        {{- with .Values.backupClaim }}
+        - name: backups
+          persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     {{- range $name, $size := pick .Values.storage "data" "audit" }}
