@@ -99,6 +99,10 @@ func (n *Node) StopBackgroundWork() {
 	n.T.Helper()
 	n.Eventually("the node accepts writes", n.Core.Proposer.Leading) // one of the loops enables them
 	n.Core.Stop()
+
+	// A loop that is stopped abandons its command, which may still be in the log. This one is applied after it.
+	_, err := n.Core.Proposer.Propose(n.T.Context(), random.ProposalID(), &clusterstate.Tick{})
+	n.Succeeds(err)
 }
 
 // AdvanceTime sets the time recorded in the replicated state to time.Now plus d.
