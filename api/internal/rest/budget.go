@@ -128,6 +128,7 @@ type reservation struct {
 	units  int   // weight held in the Server.work semaphore, which limits concurrent large requests
 	bypass int64 // bytes reserved in Server.bypass, the allowance for bodies that skip that semaphore
 	items  int64 // bytes that ReserveItems has accounted for
+	values bool  // whether reserveValues has accounted for the body
 }
 
 // retainMemory keeps the body's memory reservation until the response is sent. The reservation then

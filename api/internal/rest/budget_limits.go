@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"bytes"
 	"math"
 	"net/http"
 	runtimemetrics "runtime/metrics"
@@ -40,6 +41,9 @@ const (
 // itemMemory is what one item of a batch needs in addition to its part of the body: its decoded forms, its audit
 // hashes, and a short result.
 const itemMemory = 2 << 10
+
+// valueMemory is the most that one short JSON value needs while it is decoded into a growing slice or map.
+const valueMemory = 128
 
 var errBodyExceedsMemory = errs.New(http.StatusServiceUnavailable, wire.Overloaded,
 	"this node's memory limit leaves no room for a body of this size, so retrying here won't help; "+
@@ -148,6 +152,39 @@ func (s *Server) checkBodyFits(length int64) error {
 	return nil
 }
 
+// reserveValues reserves memory under a hard limit for decoding JSON with very many short values, which takes far more
+// than its processingCost. Counting commas overestimates the values, but needs no parsing.
+func (rq *Request) reserveValues(text []byte) error {
+	if rq.Server.Config.Memory.Hard == 0 || rq.anonymous() || rq.values {
+		return nil
+	}
+
+	values := int64(bytes.Count(text, []byte(",")))
+	extra := values*valueMemory - processingCost*int64(len(text))
+	if extra <= smallBody {
+		return nil
+	}
+
+	charge, room := rq.chargeFor(extra)
+	if charge > room {
+		return errBodyExceedsMemory
+	}
+	if err := rq.Reserve(charge); err != nil {
+		return err
+	}
+	rq.values = true
+	return nil
+}
+
+// chargeFor returns how much of the large pool stands for n bytes, and how much more of it the request could get if it
+// were alone. The pool stops growing with the memory limit, so the charge falls in proportion to the memory beyond it.
+func (rq *Request) chargeFor(n int64) (charge, room int64) {
+	capacity := rq.Server.bodies.large.capacity
+	fits := rq.Server.fitLargePool()
+	oneClientsShare := min(fits, capacity) / 2
+	return n * capacity / max(fits, capacity), oneClientsShare - rq.large
+}
+
 // ReserveItems reserves memory for the items of a batch under a hard limit, because a short body can have many items
 // with long results. longResult is the size of each result in bytes, or 0 if it is short. A later call adds only what
 // is missing. ReserveItems returns errOverloaded if the memory is in use.
@@ -157,14 +194,9 @@ func (rq *Request) ReserveItems(items, longResult int) error {
 		return nil
 	}
 
-	// The pool stops growing with the memory limit, so items are charged less in proportion to the memory beyond it.
-	large := &rq.Server.bodies.large
-	fits := rq.Server.fitLargePool()
-	charge := (total - rq.items) * large.capacity / max(fits, large.capacity)
-
 	// The size is only an estimate, so it must not keep out a batch that is alone on the node.
-	oneClientsShare := min(fits, large.capacity) / 2
-	charge = min(charge, oneClientsShare-rq.large)
+	charge, room := rq.chargeFor(total - rq.items)
+	charge = min(charge, room)
 	if charge <= 0 {
 		return nil
 	}

@@ -179,3 +179,35 @@ func TestBatchItemsAreFreeWithoutAHardLimit(t *testing.T) {
 	s.bodies.large.used.Add(s.bodies.large.capacity)
 	wantReply(t, do(s, "POST", "/v1/transit/sign/web", rootToken, batchOf(100, `{"input":"aGk="}`)), http.StatusOK, "")
 }
+
+func TestManyShortValuesNeedMemory(t *testing.T) {
+	t.Parallel()
+	audiences := func(n int) string { return `{"aud":[` + strings.Repeat(`"",`, n) + `""]}` }
+
+	for _, tc := range []struct {
+		name   string
+		limits MemoryLimits
+		body   string
+		want   error
+		holds  bool
+	}{
+		{"few values", MemoryLimits{Hard: 1}, audiences(1000), nil, false},
+		{"values that fit", MemoryLimits{Hard: 1}, audiences(20_000), nil, true},
+		{"values that can't fit", MemoryLimits{Hard: 1}, audiences(100_000), errBodyExceedsMemory, false},
+		{"a high limit", MemoryLimits{Hard: 1 << 40}, audiences(3_000_000), nil, true},
+		{"no hard limit", MemoryLimits{Soft: 1}, audiences(100_000), nil, false},
+	} {
+		rq := &Request{
+			Server:      newServerWithin(t, tc.limits),
+			Route:       &Route{Auth: ByToken},
+			Call:        &kms.Call{},
+			reservation: reservation{by: holders{source: 1}},
+		}
+		if err := rq.reserveValues([]byte(tc.body)); !errors.Is(err, tc.want) {
+			t.Errorf("%s: got %v, want %v", tc.name, err, tc.want)
+		}
+		if holds := rq.large > 0; holds != tc.holds {
+			t.Errorf("%s: reserved %d bytes, want a reservation: %t", tc.name, rq.large, tc.holds)
+		}
+	}
+}

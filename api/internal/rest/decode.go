@@ -54,6 +54,9 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
+	if err := rq.reserveValues(text); err != nil {
+		return err
+	}
 	if err := rq.decodeFields(text, in); err != nil {
 		return err
 	}

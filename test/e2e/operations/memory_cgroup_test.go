@@ -124,6 +124,15 @@ func TestSmallCgroupRejectsWhatCannotFit(t *testing.T) {
 
 	wantAllToSucceed(t, n, 16, "transit/encrypt/box", plaintextOf(3*fixture.Mebibyte))
 
+	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
+	n.Must("jwt/issuers/acme/profiles/api", object{})
+	manyValues := `{"aud":[` + strings.Repeat(`"",`, 1_000_000) + `""]}`
+	status, err := postUnrecorded(n, &http.Client{Transport: n.Transport()}, "jwt/sign/acme/api", manyValues)
+	apitest.NoError(t, err)
+	if status != http.StatusServiceUnavailable {
+		t.Errorf("a body with a million values: got status %d, want 503", status)
+	}
+
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	const item = `{"input":"aGk="}`
 	wantAllToSucceed(t, n, 64, "transit/sign/web", `{"batch_input":[`+strings.Repeat(item+",", 999)+item+`]}`)
