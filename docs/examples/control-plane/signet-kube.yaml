@@ -17,7 +17,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: signet-kube
-      image: signet # the image that you built from the release's Containerfile, with its tag
+      image: signet # the image that you built, with its tag
       imagePullPolicy: IfNotPresent
       command:
         - /usr/bin/signet-kube
