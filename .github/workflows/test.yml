@@ -116,7 +116,7 @@ jobs:
       - name: Install the programs # the runner has Docker, Compose, containerd, and runc
         run: |
           sudo apt-get update
-          sudo apt-get install -y --no-install-recommends conntrack containernetworking-plugins debian-archive-keyring \
+          sudo apt-get install -y --no-install-recommends containernetworking-plugins debian-archive-keyring \
             debootstrap dpkg-dev libp11-kit-dev
           micromamba create --yes --prefix "$RUNNER_TEMP/kubernetes" --override-channels --channel conda-forge \
             kubernetes=1.34 etcd coredns kubernetes-helm
