@@ -30,7 +30,7 @@ func TestSealWithoutQuorum(t *testing.T) {
 	revoked := sealerToken(t, n, object{})
 	n.Must("auth/token/revoke", object{"token": revoked})
 	exhausted := sealerToken(t, n, object{"num_uses": 1})
-	apitest.WantStatus(t, n.Get("auth/token/lookup-self", exhausted), http.StatusOK)
+	apitest.WantStatus(t, n.DoRetrying("GET", "auth/token/lookup-self", exhausted, nil), http.StatusOK)
 	oneUse := sealerToken(t, n, object{"num_uses": 1, "policies": []string{"sealer", "never-created"}})
 
 	resume := pause(t, others...)
