@@ -230,7 +230,8 @@ func TestBurstIsServedInFull(t *testing.T) {
 				})
 			}
 
-			quitter := newClients(c.limiter, func(int) Caller { return Caller{Member: "quitter"} }, 575*time.Millisecond)
+			sameCaller := func(int) Caller { return Caller{Member: "quitter"} }
+			quitter := newClients(c.limiter, sameCaller, 575*time.Millisecond)
 			for range 6 {
 				quitter.request()
 			}
@@ -267,8 +268,10 @@ func TestBurstIsServedInFull(t *testing.T) {
 
 func TestOverloadSparesOtherRequests(t *testing.T) {
 	for name, adjust := range map[string]func(c *clients){
-		"another group":                    func(c *clients) { c.caller = oneToken("b") },
-		"another token of the group":       func(c *clients) { c.caller = func(int) Caller { return Caller{"a", "2"} } },
+		"another group": func(c *clients) { c.caller = oneToken("b") },
+		"another token of the group": func(c *clients) {
+			c.caller = func(int) Caller { return Caller{"a", "2"} }
+		},
 		"requests that have had an effect": func(c *clients) { c.mustWait = true },
 	} {
 		t.Run(name, func(t *testing.T) {
