@@ -52,7 +52,7 @@ func deleteClient(rq *rest.Request, _ *rest.Nothing) (rest.Nothing, error) {
 
 var errEmptyCodeFields = errs.New(http.StatusBadRequest, wire.BadRequest, "'redirect_uri' and 'code_challenge' are empty: give both to get a code, or omit them and 'code_challenge_method' to get the tokens themselves")
 
-func consent(rq *rest.Request, in *wire.ConsentRequest, e emptyFields) (wire.ConsentData, error) {
+func consent(rq *rest.Request, in *wire.ConsentRequest, e emptyInBody) (wire.ConsentData, error) {
 	if e.err != nil {
 		return wire.ConsentData{}, e.err
 	}

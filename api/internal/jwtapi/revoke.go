@@ -18,14 +18,14 @@ func revocationOf(in *wire.JWTRevocation, empty *emptyFields) jwt.RevokeRequest 
 	}
 }
 
-func revokeJWT(rq *rest.Request, in *wire.JWTRevokeRequest, empty emptyFields) (any, error) {
+func revokeJWT(rq *rest.Request, in *wire.JWTRevokeRequest, empty emptyInBody) (any, error) {
 	if empty.err != nil {
 		return nil, empty.err
 	}
 	items, batch := make([]jwt.RevokeRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	switch {
 	case !batch:
-		items = append(items, revocationOf(&in.JWTRevocation, &empty))
+		items = append(items, revocationOf(&in.JWTRevocation, &empty.emptyFields))
 	case !in.Token.IsZero() || in.JTI != "" || in.Expires.Set || in.Subject != "" || in.ClientID != "" || in.IssuedBefore.Set || in.SID != "" || in.Family != "":
 		return nil, errOutsideBatch
 	}
@@ -72,8 +72,12 @@ type emptyFields struct {
 	RedirectURI         isEmpty `json:"redirect_uri"`
 	CodeChallenge       isEmpty `json:"code_challenge"`
 	CodeChallengeMethod isEmpty `json:"code_challenge_method"`
+}
 
-	Items []emptyFields `json:"batch_input"`
+// emptyInBody has the empty fields of a request body, and of each item in its batch.
+type emptyInBody struct {
+	emptyFields
+	Items wire.Batch[emptyFields] `json:"batch_input"`
 
 	err error // matters only if the request's own decoder, whose errors say more, accepts the body
 }
@@ -87,7 +91,7 @@ func (e *isEmpty) UnmarshalJSON(raw []byte) error {
 }
 
 // findEmptyFields decodes a body a second time, for the requests in which empty fields matter.
-func findEmptyFields(text []byte) (_ []byte, empty emptyFields, _ error) {
+func findEmptyFields(text []byte) (_ []byte, empty emptyInBody, _ error) {
 	if body := rest.TrimJSON(text); len(body) != 0 && !rest.TooDeep(body) {
 		empty.err = json.Unmarshal(body, &empty)
 	}
