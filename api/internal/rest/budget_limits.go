@@ -42,8 +42,11 @@ const (
 // hashes, and a short result.
 const itemMemory = 2 << 10
 
-// valueMemory is the most that one short JSON value needs while it is decoded into a growing slice or map.
-const valueMemory = 128
+// What short JSON values need while they are decoded, in bytes.
+const (
+	valueMemory  = 128 // one element of a growing slice or map
+	objectMemory = 384 // a new map
+)
 
 var errBodyExceedsMemory = errs.New(http.StatusServiceUnavailable, wire.Overloaded,
 	"this node's memory limit leaves no room for a body of this size, so retrying here won't help; "+
@@ -153,14 +156,15 @@ func (s *Server) checkBodyFits(length int64) error {
 }
 
 // reserveValues reserves memory under a hard limit for decoding JSON with very many short values, which takes far more
-// than its processingCost. Counting commas overestimates the values, but needs no parsing.
+// than its processingCost. The estimate also counts punctuation inside strings, but needs no parsing.
 func (rq *Request) reserveValues(text []byte) error {
 	if rq.Server.Config.Memory.Hard == 0 || rq.anonymous() || rq.values {
 		return nil
 	}
 
-	values := int64(bytes.Count(text, []byte(",")))
-	extra := values*valueMemory - processingCost*int64(len(text))
+	count := func(punctuation string) int64 { return int64(bytes.Count(text, []byte(punctuation))) }
+	decoded := (count(",")+count("["))*valueMemory + count("{")*objectMemory
+	extra := decoded - processingCost*int64(len(text))
 	if extra <= smallBody {
 		return nil
 	}

@@ -183,6 +183,7 @@ func TestBatchItemsAreFreeWithoutAHardLimit(t *testing.T) {
 func TestManyShortValuesNeedMemory(t *testing.T) {
 	t.Parallel()
 	audiences := func(n int) string { return `{"aud":[` + strings.Repeat(`"",`, n) + `""]}` }
+	nested := strings.Repeat(`{"":`, 30) + "0" + strings.Repeat("}", 30)
 
 	for _, tc := range []struct {
 		name   string
@@ -194,6 +195,7 @@ func TestManyShortValuesNeedMemory(t *testing.T) {
 		{"few values", MemoryLimits{Hard: 1}, audiences(1000), nil, false},
 		{"values that fit", MemoryLimits{Hard: 1}, audiences(20_000), nil, true},
 		{"values that can't fit", MemoryLimits{Hard: 1}, audiences(100_000), errBodyExceedsMemory, false},
+		{"nested values", MemoryLimits{Hard: 1}, strings.Repeat(nested+",", 1000), errBodyExceedsMemory, false},
 		{"a high limit", MemoryLimits{Hard: 1 << 40}, audiences(3_000_000), nil, true},
 		{"no hard limit", MemoryLimits{Soft: 1}, audiences(100_000), nil, false},
 	} {

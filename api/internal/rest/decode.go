@@ -50,11 +50,11 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
-	text, err = rewrite(text)
-	if err != nil {
+	if err := rq.reserveValues(text); err != nil {
 		return err
 	}
-	if err := rq.reserveValues(text); err != nil {
+	text, err = rewrite(text)
+	if err != nil {
 		return err
 	}
 	if err := rq.decodeFields(text, in); err != nil {
