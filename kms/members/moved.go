@@ -59,7 +59,7 @@ func (s *Service) outdatedAddress() string {
 func (s *Service) AddressWarning() string {
 	listed := s.outdatedAddress()
 	leader, _ := s.store.Leader()
-	if listed == "" || leader != "" {
+	if listed == "" || leader != "" || s.replica.Excluded() {
 		return ""
 	}
 

@@ -4,6 +4,7 @@ package cluster_test
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/fixture"
 )
 
 var clusterAddrLine = regexp.MustCompile(`(?m)^cluster_addr.*$`)
@@ -101,4 +103,19 @@ func TestWholeClusterMoves(t *testing.T) {
 	if notes := statusOutput(t, c.Nodes[0]); strings.Contains(notes, "has moved") {
 		t.Errorf("status still warns after the move:\n%s", notes)
 	}
+}
+
+// A node that was removed while it was down must be wiped, so advice about its new address would mislead.
+func TestRemovedNodeGetsNoAdviceAboutMoving(t *testing.T) {
+	t.Parallel()
+	c := apitest.NewCluster(t, 3)
+	n := c.Followers()[0]
+	n.Kill()
+	removal := c.Leader().DoRetrying("POST", "sys/storage/raft/remove-peer", n.Root(), fixture.ServerID(n.ID()))
+	apitest.WantStatus(t, removal, http.StatusNoContent)
+
+	startAt(t, n, daemon.AddressForTest(t), "")
+	c.Eventually("the node stops blaming its address", func() bool {
+		return !strings.Contains(statusOutput(t, n), "has moved")
+	})
 }
