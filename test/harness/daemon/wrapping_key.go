@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"time"
 )
 
 // WrappingKeyPath is the path, below /v1/, of the key for imports into transit/ and into issuers.
@@ -18,7 +19,8 @@ const wrappingKeyReads = 7
 //
 // The first read generates an RSA-4096 key, which takes a random time. On a busy machine that can
 // outlast the server's timeout. The server then stores nothing and answers "overloaded", or
-// "outcome_unknown" if the time ran out while it stored the key. Only after these is get called again.
+// "outcome_unknown" if the time ran out while it stored the key. A follower may give up on the leader
+// first, and answer "no_leader" or "no_lease". Only after these is get called again.
 func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, error) {
 	for reads := 1; ; reads++ {
 		status, body, err := get()
@@ -35,8 +37,15 @@ func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, 
 		if status == http.StatusOK && out.Data.PublicKey != "" {
 			return out.Data.PublicKey, nil
 		}
-		if out.Code != "overloaded" && out.Code != "outcome_unknown" || reads == wrappingKeyReads {
+
+		timedOut := out.Code == "overloaded" || out.Code == "outcome_unknown"
+		leaderless := out.Code == "no_leader" || out.Code == "no_lease"
+		mayRetry := timedOut || leaderless
+		if !mayRetry || reads == wrappingKeyReads {
 			return "", fmt.Errorf("GET %s: %w", WrappingKeyPath, NewStatusError(status, body))
+		}
+		if leaderless {
+			time.Sleep(time.Second) // for an election
 		}
 	}
 }

@@ -12,6 +12,7 @@ func TestOnlyASlowServerIsAskedAgainForItsWrappingKey(t *testing.T) {
 		{"overloaded", 2, 3, "pem"},
 		{"overloaded", wrappingKeyReads, wrappingKeyReads, ""},
 		{"outcome_unknown", 1, 2, "pem"},
+		{"no_leader", 1, 2, "pem"},
 		{"sealed", 1, 1, ""},
 	} {
 		reads := 0
