@@ -137,11 +137,12 @@ func (c checker) fileProblems() []string {
 	c.node.mu.Lock()
 	effects, replies := c.node.effects, c.node.replies
 	c.node.mu.Unlock()
-	out = append(out, missingRecords(recs, effects, replies, strings.Contains(c.node.Log(), logFailed))...)
+	auditFailed := strings.Contains(c.node.Log(), logFailed)
+	out = append(out, missingRecords(recs, effects, replies, auditFailed)...)
 	if c.node.Running() {
 		recs = withoutPendingIntents(recs)
 	}
-	return append(out, openIntents(recs, c.node.lives)...)
+	return append(out, openIntents(recs, c.node.lives, auditFailed)...)
 }
 
 // withoutPendingIntents drops the audit records of writes that may still be in progress. A write

@@ -103,7 +103,10 @@ func (e *Effect) recordedIn(recs []audit.Parsed) bool {
 // openIntents reports writes that have an "intent" audit record but no "outcome" record. Only a
 // killed server may leave such writes behind. The lives argument has one entry per run of the
 // server, which is true if that run was killed. Each run starts with an audit/open record.
-func openIntents(recs []audit.Parsed, lives []bool) []string {
+//
+// If the audit log failed, the record that announces a restart after a seal may be missing, so that
+// the restart looks like another run.
+func openIntents(recs []audit.Parsed, lives []bool, auditFailed bool) []string {
 	open := map[string]string{} // request ID and proposal ID of an unfinished write → operation name
 	life := -1
 	restarting := false // the node has stopped because of a seal, and will open the log again by itself
@@ -135,7 +138,9 @@ func openIntents(recs []audit.Parsed, lives []bool) []string {
 		}
 	}
 	settle()
-	if life+1 != len(lives) {
+
+	unannouncedRestart := auditFailed && life+1 > len(lives)
+	if life+1 != len(lives) && !unannouncedRestart {
 		out = append(out, fmt.Sprintf("the audit log was opened %d times by %d processes", life+1, len(lives)))
 	}
 	return out
