@@ -59,7 +59,7 @@ func Areas(k *kms.Service) []rest.Area {
 		rest.NewArea("issuers", jwtapi.IssuerRoutes(k), jwtapi.KeyRoutes(k), jwtapi.ForeignRoutes(k)),
 		rest.NewArea("oauth", jwtapi.OAuthRoutes(), jwtapi.DocumentRoutes(), jwtapi.ClientRoutes(k), jwtapi.GrantRoutes()),
 		rest.NewArea("transit", transitapi.CryptoRoutes()),
-		rest.NewArea("keys", transitapi.KeyRoutes(k)),
+		rest.NewArea("keys", transitapi.KeyRoutes(k), transitapi.JWKSRoutes()),
 		rest.NewArea("approvals", transitapi.ApprovalRoutes(k)),
 		rest.NewArea("tokens", authapi.TokenRoutes(k), authapi.WrappingRoutes(k), authapi.ConsoleRoutes(k)),
 		rest.NewArea("policies", authapi.PolicyRoutes(k), authapi.CapabilityRoutes(), authapi.QuotaRoutes(k)),

@@ -3,8 +3,8 @@ package client
 import (
 	"crypto"
 	"crypto/x509"
+	"encoding/pem"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -29,16 +29,15 @@ func (t Transit) jwtKeys(key wire.KeyData, alg jose.Alg, knownUntil time.Time) (
 
 	keys := jwtKeys{public: map[string]crypto.PublicKey{}}
 	var jwks [][]byte
-	for number := key.LatestVersion; number >= key.MinDecryptionVersion; number-- {
+	for number := key.LatestVersion; ; number-- {
 		version, found := key.Keys[strconv.Itoa(number)]
 		if !found {
 			break
 		}
 
 		kid := jwtKeyID(version)
-		trusted := slices.Contains([]string{wire.StatePending, wire.StateActive, wire.StateRetired}, version.State)
 		importedTwice := keys.public[kid] != nil
-		if !trusted || importedTwice {
+		if !wire.IsPublished(version.State, number, key.MinDecryptionVersion) || importedTwice {
 			continue
 		}
 
@@ -49,7 +48,7 @@ func (t Transit) jwtKeys(key wire.KeyData, alg jose.Alg, knownUntil time.Time) (
 		if err := checkAlgorithm(key.Name, public, alg); err != nil {
 			return jwtKeys{}, err
 		}
-		jwk, err := encodeJWK(public, alg, kid)
+		jwk, err := encodeJWK(public, alg, version)
 		if err != nil {
 			return jwtKeys{}, fmt.Errorf("%s version %d: %w", key.Name, number, err)
 		}
@@ -103,14 +102,20 @@ func jwtSigningVersion(key wire.KeyData, knownUntil time.Time) int {
 	return number
 }
 
-func encodeJWK(public crypto.PublicKey, alg jose.Alg, kid string) ([]byte, error) {
+// encodeJWK encodes a version as the server does in the key's JWKS.
+func encodeJWK(public crypto.PublicKey, alg jose.Alg, version wire.KeyVersion) ([]byte, error) {
+	var chain [][]byte
+	for block, rest := pem.Decode([]byte(version.CertificateChain)); block != nil; block, rest = pem.Decode(rest) {
+		chain = append(chain, block.Bytes)
+	}
+
 	if key, ok := public.(*mldsakey.PublicKey); ok {
-		return jose.PublicJWK(key.SPKI(), alg, kid)
+		return jose.SigningJWK(key.SPKI(), alg, jwtKeyID(version), chain)
 	}
 
 	spki, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
 		return nil, err
 	}
-	return jose.PublicJWK(spki, alg, kid)
+	return jose.SigningJWK(spki, alg, jwtKeyID(version), chain)
 }

@@ -19,6 +19,8 @@ var table = []Op{
 	{Name: "transit/config/write", Kind: Change, Words: "change the key settings at {path}"},
 	{Name: "transit/keys/list", Kind: Read, Words: "list the keys at {path}"},
 	{Name: "transit/keys/read", Kind: Read, Words: "read key {key}"},
+	{Name: "transit/keys/jwks", Kind: Read, Words: "read the JWKS of key {key}"},
+	{Name: "transit/jwks", Kind: Read, Words: "read a key's public JWKS"},
 	{Name: "transit/keys/create", Kind: Change, Creates: true, Words: "create key {key}"},
 	{Name: "transit/keys/config", Kind: Change, Words: "configure key {key}"},
 	{Name: "transit/keys/rotate", Kind: Change, Words: "rotate key {key}"},

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/signet-kms/signet/client/mldsakey"
 )
@@ -31,6 +32,27 @@ func PublicJWK(spki []byte, alg Alg, kid string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: alg %s can't be used with an %s key", ErrKeyUse, string(alg), k.alg)
 	}
 	return k.write(string(alg), kid, "sig"), nil
+}
+
+// SigningJWK is like PublicJWK, but omits "alg" if it is empty, and adds a certificate chain in DER as "x5c".
+func SigningJWK(spki []byte, alg Alg, kid string, chain [][]byte) ([]byte, error) {
+	jwk, err := jwkWithOptionalAlg(spki, alg, kid)
+	if err != nil || len(chain) == 0 {
+		return jwk, err
+	}
+	return slices.Concat(jwk[:len(jwk)-1], []byte(`,"x5c":`), encodeChain(chain), []byte("}")), nil
+}
+
+func jwkWithOptionalAlg(spki []byte, alg Alg, kid string) ([]byte, error) {
+	if alg != "" {
+		return PublicJWK(spki, alg, kid)
+	}
+
+	k, err := encodeKey(spki)
+	if err != nil {
+		return nil, err
+	}
+	return k.write(k.alg, kid, "sig"), nil
 }
 
 // RecipientJWK is like PublicJWK, but encodes an encryption key and sets "use" to "enc".

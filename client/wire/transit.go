@@ -92,7 +92,7 @@ type SignOptions struct {
 	SaltLength String `json:"salt_length,omitzero" default:"auto"`
 }
 
-// SignRequest is the body of POST :mount/sign/:name[/:hash]. It needs either `input` or `batch_input`.
+// SignRequest is the body of POST :mount/sign/:name[/:hash]. It needs `input`, `claims`, or `batch_input`.
 type SignRequest struct {
 	SignOptions
 	Input   Bytes `json:"input,omitzero"`   // The data to sign.
@@ -101,18 +101,31 @@ type SignRequest struct {
 	KeyVersion Int             `json:"key_version,omitzero"`
 	BatchInput Batch[SignItem] `json:"batch_input,omitzero"` // Up to 1,000 items to process in one request, instead of a single input.
 
-	// Up to 8 claims to record in plaintext in the audit log. `input` must then be a JWT without its signature. This
-	// field is a Signet extension, and can't be used with `batch_input`, `prehashed`, or a derived key.
+	// The claims of a JWT to sign instead of `input`, as a JSON object of up to 32 KiB or as a string that contains
+	// one. They are copied into the token byte for byte. This field, `alg`, and `header` are Signet extensions.
+	Claims jsontext.Value `json:"claims,omitzero"`
+	// The JWT's algorithm, such as `RS256`. It is required for RSA and Ed25519 keys, and replaces the options for the
+	// hash, padding, and encoding.
+	Alg String `json:"alg,omitzero"`
+	// Additional [header fields](keys.md#jwts) of the JWT, as a JSON object. Signet sets `alg` and `kid`, and `typ` is
+	// `JWT` by default.
+	Header jsontext.Value `json:"header,omitzero"`
+
+	// Up to 8 claims to record in plaintext in the audit log. Send `claims`, or a JWT without its signature as `input`.
+	// This field is a Signet extension, and can't be used with `batch_input`, `prehashed`, or a derived key.
 	AuditClaims StringList `json:"audit_claims,omitzero"`
 }
 
 // SignItem is one input in a batch.
 type SignItem struct {
-	Input Bytes `json:"input,omitzero" api:"required"` // The data to sign.
+	Input Bytes `json:"input,omitzero"` // The data to sign. Either all items have this field, or all have `claims`.
 	// The context for key derivation. A derived key requires it, and other keys ignore it.
 	Context    Bytes  `json:"context,omitzero"`
 	KeyVersion Int    `json:"key_version,omitzero"` // The key version to use, by default the request's `key_version`.
 	Reference  string `json:"reference,omitzero"`   // Your label for this item, which its result repeats.
+
+	Claims jsontext.Value `json:"claims,omitzero"` // The claims of a JWT to sign instead of `input`.
+	Header jsontext.Value `json:"header,omitzero"` // The JWT's additional header fields, by default the request's.
 }
 
 // SignData is the response data for a single sign request.
@@ -120,6 +133,9 @@ type SignData struct {
 	Signature  string `json:"signature"`           // The signature, as `vault:v<version>:<base64>`.
 	KeyVersion int    `json:"key_version"`         // The key version that signed.
 	PublicKey  string `json:"public_key,omitzero"` // For a derived key, the context's 32-byte public key in base64.
+
+	Token *Secret `json:"token,omitzero"` // The complete JWT, if you sent `claims`.
+	KID   string  `json:"kid,omitzero"`   // The `kid` in the JWT's header.
 }
 
 // BatchData is the response data for a batch. If an item fails, the HTTP status is 400 for encrypt and decrypt, and 200
@@ -141,7 +157,9 @@ type SignResult struct {
 	KeyVersion int    `json:"key_version,omitzero"` // The key version that signed.
 	// For a derived key, the context's 32-byte public key in base64. As in Vault, the name has no underscore in a
 	// batch.
-	PublicKey string `json:"publickey,omitzero"`
+	PublicKey string  `json:"publickey,omitzero"`
+	Token     *Secret `json:"token,omitzero"` // The complete JWT, if you sent `claims`.
+	KID       string  `json:"kid,omitzero"`   // The `kid` in the JWT's header.
 	ItemError
 	Reference string `json:"reference"` // The `reference` of the input item.
 }

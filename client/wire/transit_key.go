@@ -34,6 +34,13 @@ const (
 	StateDestroyed   = "destroyed"   // the private key is erased
 )
 
+// IsPublished reports whether a key version's public key may be offered for verification. The server and the SDK both
+// use this rule. minDecryption is the key's min_decryption_version.
+func IsPublished(state string, version, minDecryption int) bool {
+	trusted := state == StatePending || state == StateActive || state == StateRetired
+	return trusted && version >= minDecryption
+}
+
 // KeyCreateRequest is the body of POST :mount/keys/:name. The response data is [KeyData]. An
 // existing key is returned unchanged, with a warning.
 type KeyCreateRequest struct {
@@ -84,6 +91,9 @@ type KeyConfigRequest struct {
 	// Report the signing version as `latest_version` to Vault's clients, such as cosign and Dex. They need this if
 	// the key has a rotation lead time. It affects only reads without query parameters.
 	LatestIsSigning Bool `json:"latest_is_signing,omitzero" widens:"never"`
+	// Let anyone read the key's JWKS without a token, at `MOUNT/keys/NAME/jwks.json`. The key must be able to sign
+	// JWTs.
+	PublicJWKS Bool `json:"public_jwks,omitzero" widens:"on"`
 	KeyLabels
 }
 
@@ -137,6 +147,8 @@ type KeyData struct {
 	LatestVersion int `json:"latest_version"`
 	// Whether a read without query parameters reports the signing version as `latest_version`.
 	LatestIsSigning bool `json:"latest_is_signing,omitzero"`
+	// Whether anyone can read the key's JWKS without a token.
+	PublicJWKS bool `json:"public_jwks,omitzero"`
 	// The version that signs and encrypts by default. Signet 0.4 omits this field.
 	DefaultVersion       int    `json:"default_version,omitzero"`
 	MinAvailableVersion  int    `json:"min_available_version"`  // The oldest version that hasn't been trimmed.
@@ -193,6 +205,8 @@ type KeyVersionInfo struct {
 	// Whether the version counts as destroyed because it was lost in a disaster recovery. Restoring a later backup
 	// brings it back.
 	Lost bool `json:"lost,omitzero"`
+	// Whether the version was marked as compromised, even if its state is `destroyed`.
+	Compromised bool `json:"compromised,omitzero"`
 	// An upper bound on the number of encryptions so far. Nodes reserve encryptions in blocks, so the actual number may
 	// be lower.
 	Encryptions     Int `json:"encryptions,omitzero"`
@@ -230,7 +244,7 @@ type KeyVersion struct {
 	Name string // The curve or key type, such as `P-256`, `ed25519`, or `rsa-2048`.
 	// The public key in PEM, or the raw key in base64 for Ed25519 and ML-DSA. It is empty if you read a derived key
 	// without a context. A read without query parameters also leaves it and `certificate_chain` empty for a version
-	// that was marked as compromised.
+	// that is suspended, compromised, or destroyed.
 	PublicKey        string
 	CertificateChain string    // The certificate chain in PEM, or empty if the version has none.
 	CreationTime     time.Time // When the version was created.

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -24,11 +25,11 @@ import (
 // If the compromised version was the signing version, the pending version takes over. A new version
 // is generated if none is pending. An outbound issuer signs nothing until an operator activates
 // another, and an issuer on a device signs nothing until it adopts another key. The device is never contacted.
-// A dry run is audited but changes nothing.
+// A destroyed version stays destroyed, but its key is banned. A dry run is audited but changes nothing.
 //
 // The caller needs the update and sudo capabilities. Errors: errs.IssuerNotFound, errs.KeyDeleted,
 // errs.BadRequest for an unknown kid or a long reason, errs.BadTransition if the version is already
-// compromised or destroyed.
+// compromised, or was lost in disaster recovery.
 func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name string, req wire.CompromiseRequest) (wire.CompromiseData, error) {
 	const operation = "jwt/compromise"
 	var out wire.CompromiseData
@@ -67,6 +68,9 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		}
 		before = iv.key
 		cmd := &issuerstate.CompromiseVersion{Issuer: name, Number: v.Number}
+		if v.MayReportLeak() {
+			return cmd, s.node.Replica.AwaitFeatureLevel(ctx, stored.Release08Level)
+		}
 		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 && !iv.key.OnDevice() {
 			if cmd.Next, _, err = s.nextVersion(ctx, c, a, iv, iv.specOf(iv.current()), nil); err != nil {
 				return nil, err
@@ -119,7 +123,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("state", string(v.State))
-	if !v.State.MayBecome(keystate.Compromised) {
+	if !v.State.MayBecome(keystate.Compromised) && !v.MayReportLeak() {
 		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is already %s", v.Number, name, v.State)
 	}
 	return iv, v, nil

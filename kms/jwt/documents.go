@@ -1,8 +1,6 @@
 package jwt
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -11,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // DocumentKind is one of an issuer's public documents.
@@ -23,15 +22,8 @@ const (
 	DocumentOAuth                      // OAuth authorization server metadata (RFC 8414, section 3.2)
 )
 
-// Document is an encoded public document. Its body is identical on every node.
-type Document struct {
-	Body   []byte // the document as JSON; shared between requests, so do not modify it
-	ETag   string // strong entity tag: a hash of Body, in quotes (RFC 9110, section 8.8.3)
-	MaxAge int64  // cache lifetime in seconds; 0 means always revalidate
-}
-
 // documents holds an issuer's encoded public documents, indexed by DocumentKind.
-type documents [3]Document
+type documents [3]transit.Document
 
 // IssuerDocument returns one of an issuer's public documents. Requests are unauthenticated, so the
 // audit log counts them instead of recording each one. The call's view of the state is always
@@ -39,17 +31,17 @@ type documents [3]Document
 //
 // Errors: errs.NotFound for a missing, deleted or outbound issuer, possibly marked with errs.Stale; errors
 // from [node.Node.Confirm].
-func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (Document, error) {
+func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (transit.Document, error) {
 	i := c.View.Issuer(name)
 	if i == nil || i.Deleted != 0 {
 		if s.node.NeedsLatest(c, errs.NotFound) {
-			return Document{}, errs.Stale(errs.NotFound)
+			return transit.Document{}, errs.Stale(errs.NotFound)
 		}
 		s.node.Count("jwt/documents")
-		return Document{}, errs.Errorf(errs.NotFound, "there is no issuer %s", gate.Scrub(name))
+		return transit.Document{}, errs.Errorf(errs.NotFound, "there is no issuer %s", gate.Scrub(name))
 	}
 	if s.node.Count("jwt/documents"); i.Outbound {
-		return Document{}, errs.OutboundIssuer(errs.NotFound, name)
+		return transit.Document{}, errs.OutboundIssuer(errs.NotFound, name)
 	}
 	found := viewOf(c.View, i)
 	d := found.documents()[kind]
@@ -79,8 +71,7 @@ func defaultJWKSURI(issuerURL string) string {
 func newDocuments(i *IssuerView, o offer) *documents {
 	var out documents
 	for kind, body := range map[DocumentKind][]byte{DocumentJWKS: i.jwks(), DocumentOpenID: i.metadata(o, true), DocumentOAuth: i.metadata(o, false)} {
-		sum := sha256.Sum256(body)
-		out[kind] = Document{Body: body, ETag: `"` + base64.RawURLEncoding.EncodeToString(sum[:]) + `"`}
+		out[kind] = transit.NewDocument(body)
 	}
 	return &out
 }
@@ -90,7 +81,7 @@ func newDocuments(i *IssuerView, o offer) *documents {
 func (i *IssuerView) jwks() []byte {
 	var keys [][]byte
 	for _, v := range i.versions {
-		if !v.State.Published() || i.algOf(v).Symmetric() {
+		if !transit.Published(i.key, v) {
 			continue
 		}
 		// A key that does not fit the algorithm cannot have signed for this issuer, so skip it.

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // offer is what an issuer's clients may do at its token endpoint. Both lists are sorted.
@@ -49,7 +50,7 @@ func (i *IssuerView) EndpointURL(name string) string {
 func (i *IssuerView) publishedAlgs() []jose.Alg {
 	algs := []jose.Alg{i.CurrentAlg()}
 	for _, v := range i.versions {
-		if alg := i.algOf(v); v.State.Published() && !alg.Symmetric() && !slices.Contains(algs, alg) {
+		if alg := i.algOf(v); transit.Published(i.key, v) && !slices.Contains(algs, alg) {
 			algs = append(algs, alg)
 		}
 	}

@@ -2,16 +2,10 @@ package profile
 
 import (
 	"bytes"
-	"crypto/sha1"
-	"crypto/sha256"
-	"encoding/base64"
 	"maps"
 	"slices"
 
-	"github.com/go-json-experiment/json"
-
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // maxHeaderBytes limits the names and values of a profile's header members, taken together.
@@ -23,42 +17,17 @@ type headerMember struct {
 	value []byte // compact JSON; nil if the certificate supplies it
 }
 
-// certificateValue returns the function that derives a header member from a chain in DER (RFC 7515, sections
-// 4.1.6 to 4.1.8), or nil for any other name.
-func certificateValue(name string) func(chain [][]byte) any {
-	encode := base64.RawURLEncoding.EncodeToString
-	switch name {
-	case "x5t":
-		return func(chain [][]byte) any { sum := sha1.Sum(chain[0]); return encode(sum[:]) }
-	case "x5t#S256":
-		return func(chain [][]byte) any { sum := sha256.Sum256(chain[0]); return encode(sum[:]) }
-	case "x5c":
-		return func(chain [][]byte) any { return chain } // in padded base64, as JSON has bytes
-	}
-	return nil
-}
-
 // whyNotInHeader explains why a profile cannot set a header member, or returns "". Case is ignored, as
 // some parsers ignore it.
 func whyNotInHeader(name string) string {
-	if !plainName(name) || len(name) > rawjson.MaxName {
-		return "must be 1 to 256 characters of printable ASCII without spaces"
-	}
 	switch foldName(name) {
-	case "alg":
-		return "can't be set, because it comes from the signing key version"
 	case "kid":
 		return "can't be set in a profile; set it on the key version (signet issuer set-version --kid)"
 	case "typ":
 		return "can't be set here; use the profile's 'typ' field"
-	case "crit", "b64", "enc", "zip":
-		return "isn't allowed, because it changes how a verifier reads the token"
-	case "jwk", "jku", "x5u":
-		return "isn't allowed, because it would tell a verifier which key to trust"
-	case "x5t", "x5t#s256", "x5c":
-		if certificateValue(name) == nil {
-			return "differs in case from x5t, x5t#S256 or x5c"
-		}
+	}
+	if err := jose.CheckHeaderName(name); err != nil {
+		return err.Error()
 	}
 	return ""
 }
@@ -81,7 +50,7 @@ func (r *Rules) compileHeader(p *Profile) error {
 			return refuse("appears twice, ignoring case")
 		case bytes.Contains(value, []byte("{{")):
 			return refuse("contains a template, but header values can't use templates")
-		case certificateValue(name) == nil:
+		case jose.CertificateField(name) == nil:
 		case string(value) == "true":
 			value = nil
 		case string(value) == `"true"`, name == "x5c" && value.Kind() != '[', name != "x5c" && value.Kind() != '"':
@@ -117,7 +86,7 @@ func (r *Rules) Header(alg jose.Alg, kid string, chain [][]byte) jose.Protected 
 	header := jose.NewProtected(alg, kid, typ, "")
 	for _, m := range r.header {
 		if m.value == nil {
-			m.value, _ = json.Marshal(certificateValue(m.name)(chain)) // base64 is always valid
+			m.value = jose.CertificateField(m.name)(chain)
 		}
 		header = header.With(m.name, m.value)
 	}

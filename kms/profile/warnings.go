@@ -3,6 +3,8 @@ package profile
 import (
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/client/jose"
 )
 
 // Warnings describes valid settings that have no effect, or another than their author probably expects.
@@ -27,7 +29,7 @@ func (r *Rules) Warnings() (warnings []string) {
 		warnings = append(warnings, "typ is at+jwt, but such a token must have client_id, jti and iat (RFC 9068, section 2.2), and the profile omits one of them")
 	}
 	for _, m := range r.header {
-		if m.value != nil && certificateValue(m.name) != nil {
+		if m.value != nil && jose.CertificateField(m.name) != nil {
 			warnings = append(warnings, "header: "+m.name+" has a fixed value, which won't change when the key "+
 				"rotates; set it to true to use the signing version's certificate")
 		}

@@ -60,10 +60,16 @@ func (c *SetVersionState) Apply(tx *txn) error {
 	if v == nil {
 		return stateerr.ErrKeyMissing
 	}
-	if err := k.CheckMove(v, c.State); err != nil {
+
+	reportsLeak := c.State == keystate.Compromised && v.MayReportLeak()
+	if reportsLeak && tx.AtLevel(stored.Release08Level) {
+		tx.keys.ReportLeak(v)
+	} else if err := k.CheckMove(v, c.State); err != nil {
 		return err
+	} else {
+		tx.keys.SetVersionState(v, c.State)
 	}
-	tx.keys.SetVersionState(v, c.State)
+
 	tx.Result = k
 	if c.Replace {
 		tx.keys.ReplaceCompromised(k)

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
@@ -245,7 +246,7 @@ func (l *simulation) fetch(c *simCache) {
 	}
 	c.kids = nil
 	s.EachVersion(s.Key(testMount, "acme"), func(v *keystate.KeyVersion) {
-		if v.State.Published() {
+		if wire.IsPublished(string(v.State), int(v.Number), 0) {
 			c.kids = append(c.kids, v.KID)
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -209,7 +210,7 @@ func TestCompromise(t *testing.T) {
 		t.Fatal("nobody took over from a suspended version")
 	}
 	for n := uint32(1); n <= 5; n++ {
-		if m.s.Version(testMount, "acme", n).State.Published() {
+		if wire.IsPublished(string(m.s.Version(testMount, "acme", n).State), int(n), 0) {
 			t.Errorf("version %d is in the JWKS", n)
 		}
 	}

@@ -33,6 +33,8 @@ type Item struct {
 	Count      int64  // number of random bytes to generate
 	Format     string // encoding of the random bytes: "base64" (the default) or "hex"
 
+	Claims, Header []byte // JSON of a JWT to sign instead of Input
+
 	EncryptPadding, DecryptPadding string // padding schemes for an RSA key; "" means "oaep"
 }
 
@@ -41,6 +43,8 @@ type Result struct {
 	Text    string // signature, HMAC or ciphertext as "vault:v<N>:<base64>", or an encoded hash or random bytes
 	Plain   []byte // plaintext returned by Decrypt or DataKey
 	Public  []byte // public key for the signature, if Sign derived its key
+	Token   []byte // JWT returned by SignJWT
+	KID     string // the kid in the header of Token
 	Valid   bool   // whether Verify accepted the signature or HMAC
 	Version uint32
 	Err     error // the item's error; if set, the other fields are zero

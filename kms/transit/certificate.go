@@ -200,7 +200,7 @@ func (s *Service) ExportCertificates(c *node.Call, ref KeyRef, r VersionRange) (
 		key := describeKey(c.View.State, k, r)
 		key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return len(v.Certificates) == 0 })
 		out = &wire.KeyExport{Name: k.Name, Type: key.VaultType(), Keys: map[string]string{}}
-		for _, v := range keepPublished(c, key, r).Versions {
+		for _, v := range keepPublished(c, key).Versions {
 			out.Keys[strconv.Itoa(int(v.Number))] = ChainPEM(v.Certificates)
 		}
 		if len(out.Keys) == 0 {

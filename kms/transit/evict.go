@@ -25,6 +25,7 @@ func (s *Service) EvictUnusable() {
 	if v == nil {
 		return
 	}
+	s.jwksCache.clear() // its records contain encrypted private keys
 	s.keys.Keep(func(mount, name string, number uint32) bool {
 		if name == keystate.WrappingName {
 			return v.WrappingKey(mount) != nil

@@ -23,6 +23,7 @@ const MaxLeadTime = 90 * 24 * time.Hour
 //
 // Errors: errs.KeyNotFound, errs.BadRequest, errs.ExportRefused.
 func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyConfigRequest) (KeyInfo, error) {
+	var before *keystate.Key
 	op := node.Operation{Name: "transit/keys/config", Need: policy.Update}
 	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
@@ -33,6 +34,7 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		if err := checkNotTrimmed(c, k, req.MinDecryptionVersion.Value); err != nil {
 			return nil, err
 		}
+		before = k
 		return configCommand(&req, k, a)
 	})
 	if err != nil {
@@ -40,10 +42,17 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	}
 	warnOfFraction(c, req.AutoRotatePeriod)
 	out, err := describeAfterWrite(c, ref, result)
-	if err == nil && req.MinDecryptionVersion.Set && req.MinDecryptionVersion.Value == 0 {
+	if err != nil {
+		return KeyInfo{}, err
+	}
+
+	if req.MinDecryptionVersion.Set && req.MinDecryptionVersion.Value == 0 {
 		c.Warnf("versions start at 1, so min_decryption_version was set to %d instead of 0", out.MinDecryption)
 	}
-	return out, err
+	if before != nil { // it is nil for a retry with the same idempotency key
+		warnOfJWKSSettings(c, before, out.Key)
+	}
+	return out, nil
 }
 
 // checkNotTrimmed returns errs.BadRequest if the requested min_decryption_version names a trimmed
@@ -109,6 +118,13 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 	if r.LatestIsSigning.Set {
 		cmd.LatestIsSigning = &r.LatestIsSigning.Value
 		changed["latest_is_signing"] = fmt.Sprint(r.LatestIsSigning.Value)
+	}
+	if r.PublicJWKS.Set {
+		if err := checkSignsJWTs(k); err != nil && r.PublicJWKS.Value {
+			return nil, errs.InField("public_jwks", err)
+		}
+		cmd.PublicJWKS = &r.PublicJWKS.Value
+		changed["public_jwks"] = fmt.Sprint(r.PublicJWKS.Value)
 	}
 	if err := changeLabels(cmd, &r.KeyLabels, changed); err != nil {
 		return nil, err

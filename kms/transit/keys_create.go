@@ -76,6 +76,9 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		}
 		WarnOfLostName(c, mount, ref.Name)
 	}
+	if created, ok := result.(*keystate.Key); ok {
+		warnOfJWKSSettings(c, &keystate.Key{}, created)
+	}
 	return describeAfterWrite(c, ref, result)
 }
 

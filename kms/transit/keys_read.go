@@ -29,6 +29,7 @@ type KeyInfo struct {
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
 	summary         bool // leave out public keys and certificates, as wire.KeySummary does
 	plain           bool // see VersionRange.Plain
+	onlyPublished   bool // leave out the public keys and certificates of versions that aren't published
 }
 
 // VersionRange selects the versions in a KeyInfo. The zero value selects all versions, or only the
@@ -38,10 +39,11 @@ type VersionRange struct {
 	After *uint32
 	Limit int // page size; 0 means MaxVersions
 	// InUse omits versions below min_decryption_version, as Vault does. Those versions must no
-	// longer be trusted, and clients would publish them if they were in the response.
+	// longer be trusted, and clients would publish them if they were in the response. For the same reason, it
+	// withholds the public key of any other version that isn't published.
 	InUse bool
-	// Plain marks a read without query parameters, which is how Vault's clients read a key. It withholds the public
-	// keys of compromised versions, and applies the key's LatestIsSigning setting.
+	// Plain marks a read without query parameters, which is how Vault's clients read a key. It applies the key's
+	// LatestIsSigning setting.
 	Plain bool
 	// Signer selects only the default version for signing and encryption.
 	Signer bool
@@ -157,6 +159,8 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		out = describeKey(c.View.State, k, r)
 		out.withVersionInfo = true
 		out.plain = r.Plain
+		out.onlyPublished = r.InUse
+		warnOfLargeJWKS(c, k)
 		warnOfContext(c, k, r.Context)
 		warnIgnored(c, k.Derived && !k.Type.Asymmetric() && len(r.Context.Bytes) > 0, "context", "a symmetric key has no public key to derive")
 		warnIgnored(c, r.Only != 0 && !export && (r.After != nil || r.Limit != 0), "after and limit",
@@ -168,7 +172,7 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 			out = withSigningVersion(c.View.State, out)
 		}
 		if export {
-			out = keepPublished(c, out, r)
+			out = keepPublished(c, out)
 		}
 		if k.Derived && k.Type.Asymmetric() && len(r.Context.Bytes) > 0 {
 			return s.derivePublicKeys(c, a, out, r.Context.Bytes)
@@ -185,24 +189,6 @@ func withSigningVersion(st *state.State, key KeyInfo) KeyInfo {
 		signing := describeKey(st, key.Key, VersionRange{Only: key.SignerNumber()})
 		key.Versions = slices.Concat(signing.Versions, key.Versions)
 	}
-	return key
-}
-
-// keepPublished filters shared secrets and the suspended, compromised and destroyed versions out of key.Versions. It
-// also registers a check that runs just before the response is sent. That check fails the request
-// if any remaining version is no longer valid for verification.
-func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
-	key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return !v.State.Published() || !v.Type.Asymmetric() })
-	c.Require(func(now *node.Call) error {
-		k := now.View.Key(key.Mount, key.Name)
-		for _, shown := range key.Versions {
-			v := now.View.Version(key.Mount, key.Name, shown.Number)
-			if k == nil || k.Deleted != 0 || v == nil || !v.State.Published() || v.Number < r.first(k) {
-				return errs.ChangedMeanwhile("key", key.Name)
-			}
-		}
-		return nil
-	})
 	return key
 }
 
@@ -268,6 +254,7 @@ func describeAfterWrite(c *node.Call, ref KeyRef, result any) (KeyInfo, error) {
 	}
 	out := describeKey(c.View.State, k, VersionRange{})
 	warnOmitted(c, out, k.MinAvailable)
+	warnOfLargeJWKS(c, k)
 	return out, nil
 }
 

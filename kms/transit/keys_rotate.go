@@ -128,5 +128,10 @@ func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *keystate
 	}
 	if err != nil {
 		s.log.Warn("automatic key rotation failed; retrying", "key", k.Name, "error", err)
+		return
+	}
+
+	if rotated := c.View.Key(k.Mount, k.Name); rotated != nil && largeJWKSWarning(c, rotated) != "" {
+		s.log.Warn("public JWKS keeps growing", "mount", mount, "key", k.Name, "advice", shrinkAdvice(k))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // MaxReason is the maximum length, in bytes, of the reason that a caller gives for changing the
@@ -91,7 +92,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 			return nil, err
 		}
 		before = k
-		cmd, err := transitStateCommand(c, &req, a, k, v)
+		cmd, err := s.transitStateCommand(ctx, c, &req, a, k, v)
 		return cmd, s.AwaitIfBadTransition(ctx, c, err)
 	})
 	if err != nil {
@@ -140,18 +141,34 @@ func NoteActivated(c *node.Call, a *gate.Admission, before *keystate.Key) {
 	}
 }
 
-// transitStateCommand is like StateCommand, but can also end a transit key's lead time.
-func transitStateCommand(c *node.Call, r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
-	if v.State != keystate.Pending || r.State.Value != string(keystate.Active) {
-		return StateCommand(r, a, k, v)
+// transitStateCommand is like StateCommand, but can also end a transit key's lead time, and mark a destroyed version
+// as compromised.
+func (s *Service) transitStateCommand(
+	ctx context.Context, c *node.Call, r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key,
+	v *keystate.KeyVersion,
+) (state.Command, error) {
+	to := keystate.VersionState(r.State.Value)
+	switch {
+	case to == keystate.Active && v.State == keystate.Pending:
+		noteMove(a, v)
+		if !activatesEarly(c) {
+			return nil, errs.Errorf(errs.BadTransition, "%s", pendingAdvice(c, k, v))
+		}
+		return &keystate.ActivateVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Early: true}, nil
+
+	case to == keystate.Compromised && v.MayReportLeak():
+		noteMove(a, v)
+		cmd := &state.SetVersionState{Mount: k.Mount, Name: k.Name, Number: v.Number, State: to, Replace: true}
+		return cmd, s.replica.AwaitFeatureLevel(ctx, stored.Release08Level)
 	}
+	return StateCommand(r, a, k, v)
+}
+
+// noteMove adds a version and its present state to the audit record.
+func noteMove(a *gate.Admission, v *keystate.KeyVersion) {
 	a.Record.KeyVersion = v.Number
 	a.Record.KID = v.TokenKID()
 	a.Note("from", string(v.State))
-	if !activatesEarly(c) {
-		return nil, errs.Errorf(errs.BadTransition, "%s", pendingAdvice(c, k, v))
-	}
-	return &keystate.ActivateVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Early: true}, nil
 }
 
 // AwaitIfBadTransition delays an errs.BadTransition until every node enforces all earlier changes
@@ -168,9 +185,7 @@ func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err er
 // StateCommand returns the command that moves v to the requested state, or errs.BadTransition if
 // the transition is not allowed.
 func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
-	a.Record.KeyVersion = v.Number
-	a.Record.KID = v.TokenKID()
-	a.Note("from", string(v.State))
+	noteMove(a, v)
 	NoteDevice(a, v)
 	to := keystate.VersionState(r.State.Value)
 	if err := k.CheckMove(v, to); err != nil {

@@ -40,6 +40,7 @@ func (k KeyInfo) data() *wire.KeyData {
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),
 		SupportsSigning: k.Type.Signs(), SupportsDerivation: k.Type.Derives(),
 		LatestIsSigning: k.LatestIsSigning,
+		PublicJWKS:      k.PublicJWKS,
 		Device:          k.device,
 		Adoption:        k.Adoption,
 	}
@@ -74,7 +75,7 @@ func (k KeyInfo) data() *wire.KeyData {
 			d.VersionStates[number] = state
 		}
 		if k.withVersionInfo {
-			info := wire.KeyVersionInfo{State: string(v.State), Lost: v.IsLost()}
+			info := wire.KeyVersionInfo{State: string(v.State), Lost: v.IsLost(), Compromised: v.Compromised != 0}
 			if at := v.ActiveSince(); at != 0 && v.Type.Asymmetric() && !k.summary {
 				info.ActivationTime = time.Unix(0, at).UTC()
 			}
@@ -103,9 +104,9 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 		out.DeviceKey = v.Device.Key
 	}
 
-	// Vault's clients ignore the state, and trust every key that they find. A destroyed version keeps its timestamp.
-	leaked := v.State == keystate.Compromised || v.Compromised != 0
-	if k.summary || (k.plain && leaked) {
+	// Vault's clients ignore the state, and trust every key that they find.
+	withheld := k.onlyPublished && !Published(k.Key, v)
+	if k.summary || withheld {
 		return out
 	}
 	out.CertificateChain = ChainPEM(v.Certificates)

@@ -25,6 +25,8 @@ type Service struct {
 	budgets  sync.Map // maps each VersionID to the *budget of encryptions that this node has reserved
 	requests mountCounts
 
+	jwksCache jwksCache
+
 	peerDevices *peerDevices
 }
 
@@ -45,5 +47,6 @@ func New(n *node.Node) *Service {
 	s.peerDevices = newPeerDevices(n)
 	n.Replica.OnCommand(s.onReservation)
 	n.Replica.OnSeal(s.budgets.Clear) // sealing discards this node's reserved encryptions, as a restart does
+	n.Replica.OnSeal(s.jwksCache.clear)
 	return s
 }

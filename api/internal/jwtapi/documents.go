@@ -1,12 +1,9 @@
 package jwtapi
 
 import (
-	"net/http"
-	"strconv"
-	"strings"
-
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // DocumentRoutes returns the routes for issuers' public documents. These paths are not below /v1/.
@@ -18,95 +15,20 @@ func DocumentRoutes() []*rest.Route {
 		if kind == jwt.DocumentJWKS {
 			document = rest.ResponseOf[rest.Bare[JWKS]]()
 		}
-		document.Media = media
-		cached := rest.RawResponse("").When("304", "The copy that `If-None-Match` names is current.")
+		find := func(rq *rest.Request) (transit.Document, error) {
+			return rq.Server.KMS.JWT.IssuerDocument(rq.Call, rq.Vars["issuer"], kind)
+		}
 		return &rest.Route{Methods: "GET HEAD OPTIONS", Path: path, Operation: operation, Auth: rest.Public,
-			Summary: summary, Handler: rest.Direct(serveDocument(media, kind), document, cached)}
+			Summary: summary, Handler: rest.PublicDocument("jwt/documents", media, document, find)}
 	}
 	return []*rest.Route{
 		at("/issuers/{issuer}/jwks.json", "jwt/jwks",
-			"Read an issuer's public keys.", "application/jwk-set+json", jwt.DocumentJWKS),
+			"Read an issuer's public keys.", rest.MediaJWKS, jwt.DocumentJWKS),
 		at("/issuers/{issuer}/.well-known/openid-configuration", "jwt/discovery",
 			"Read an issuer's OpenID Connect discovery document.", "application/json", jwt.DocumentOpenID),
 		at("/.well-known/oauth-authorization-server/issuers/{issuer}", "jwt/discovery",
 			"Read an issuer's authorization server metadata (RFC 8414).", "application/json", jwt.DocumentOAuth),
 	}
-}
-
-// serveDocument returns a handler for a pre-encoded document. CORS allows any origin, because the
-// documents are public and do not depend on credentials.
-func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *rest.Request) error {
-	typ, origins, nosniff := []string{mediaType}, []string{"*"}, []string{"nosniff"}
-	return func(rq *rest.Request) error {
-		h := rq.W.Header()
-		h["Access-Control-Allow-Origin"], h["X-Content-Type-Options"] = origins, nosniff
-		if rq.HTTP.Method == http.MethodOptions {
-			rq.Server.KMS.Core.Count("jwt/documents")
-			delete(h, "Content-Type")
-			h.Set("Access-Control-Allow-Methods", "GET, HEAD")
-			h.Set("Access-Control-Allow-Headers", "If-None-Match")
-			h.Set("Access-Control-Max-Age", "86400")
-			h.Set("Allow", "GET, HEAD, OPTIONS")
-			rq.WriteHeader(http.StatusNoContent)
-			return nil
-		}
-		d, err := issuerDocument(rq, kind)
-		if err != nil {
-			return err
-		}
-		h["Etag"] = []string{d.ETag}
-		h["Cache-Control"] = []string{"public, max-age=" + strconv.FormatInt(d.MaxAge, 10)}
-		if matchesETag(rq.HTTP.Header["If-None-Match"], d.ETag) {
-			delete(h, "Content-Type")
-			rq.WriteHeader(http.StatusNotModified)
-			return nil
-		}
-		h["Content-Type"] = typ
-		h["Content-Length"] = []string{strconv.Itoa(len(d.Body))}
-		rq.WriteHeader(http.StatusOK)
-		if rq.HTTP.Method == http.MethodGet {
-			_, _ = rq.W.Write(d.Body) // a write error only means that the client disconnected
-		}
-		return nil
-	}
-}
-
-// matchesETag reports whether any If-None-Match header line matches etag. It uses weak comparison,
-// so a W/ prefix in the header is ignored (RFC 9110, sections 8.8.3.2 and 13.1.2). After a syntax
-// error it skips the rest of the line. At worst, the document is then sent unnecessarily.
-func matchesETag(lines []string, etag string) bool {
-	for _, line := range lines {
-		if strings.Trim(line, " \t") == "*" {
-			return true
-		}
-		for {
-			line = strings.TrimPrefix(strings.TrimLeft(line, " \t,"), "W/")
-			if line == "" || line[0] != '"' {
-				break
-			}
-			end := strings.IndexByte(line[1:], '"')
-			if end < 0 {
-				break
-			}
-			if line[:end+2] == etag {
-				return true
-			}
-			line = strings.TrimLeft(line[end+2:], " \t")
-			if line != "" && line[0] != ',' {
-				break
-			}
-		}
-	}
-	return false
-}
-
-// issuerDocument returns a public document for the issuer named in the path.
-func issuerDocument(rq *rest.Request, kind jwt.DocumentKind) (jwt.Document, error) {
-	rq.WithoutRecord()
-	if err := rq.BeginWithoutAudit(); err != nil {
-		return jwt.Document{}, err
-	}
-	return rq.Server.KMS.JWT.IssuerDocument(rq.Call, rq.Vars["issuer"], kind)
 }
 
 // These types describe an issuer's documents in the OpenAPI document. Package jwt encodes the documents, and the tests
@@ -118,16 +40,8 @@ type (
 	}
 	// JWK is the public key of one key version.
 	JWK struct {
-		KID string `json:"kid"`          // The key ID, which matches the `kid` header of the tokens that the key signs.
-		KTY string `json:"kty"`          // The key type: `EC`, `RSA`, `OKP`, or `AKP`.
-		Alg string `json:"alg"`          // The JOSE algorithm that the key signs with.
-		Use string `json:"use,omitzero"` // Always `sig`.
-		Crv string `json:"crv,omitzero"` // The curve of an `EC` or `OKP` key.
-		X   string `json:"x,omitzero"`   // The x coordinate of an `EC` key, or the `OKP` public key, in base64url.
-		Y   string `json:"y,omitzero"`   // The y coordinate of an `EC` key, in base64url.
-		N   string `json:"n,omitzero"`   // The modulus of an `RSA` key, in base64url.
-		E   string `json:"e,omitzero"`   // The exponent of an `RSA` key, in base64url.
-		Pub string `json:"pub,omitzero"` // The ML-DSA public key of an `AKP` key, in base64url.
+		rest.JWKFields
+		Alg string `json:"alg"` // The JOSE algorithm that the key signs with.
 	}
 	// issuerMetadata is a discovery document (RFC 8414, and OpenID Connect Discovery 1.0). It names only the endpoints
 	// and features that the issuer's clients can use.

@@ -72,7 +72,7 @@ func (r *Route) policySegments() []string {
 	if strings.HasPrefix(r.Path, "/") {
 		return nil
 	}
-	return strings.Split(r.Path, "/")
+	return strings.Split(strings.TrimSuffix(r.Path, r.PolicyOmits), "/")
 }
 
 // matchesRule reports whether some path matches both the segments of a pattern and a policy

@@ -50,6 +50,9 @@ type Route struct {
 	DataAtTopLevel bool
 	// HandlerChecksPolicy tells policy warnings that rules apply to this route, although it is [Public].
 	HandlerChecksPolicy bool
+	// PolicyOmits is a suffix of Path that policies and audit records leave out, so that the rule for the shorter path
+	// also covers this route.
+	PolicyOmits string
 	// FurtherPolicyPath tells policy warnings of a path without a route, on which some requests also need update.
 	FurtherPolicyPath string
 	// FurtherNeedsSudo says that those requests need sudo there instead of update.

@@ -134,6 +134,7 @@ func (t *router) route(rq *Request) (endpoint, error) {
 	}
 
 	rq.Route = found.Route
+	rq.Origin.Path = strings.TrimSuffix(rq.Origin.Path, found.PolicyOmits)
 	rq.Vars = vars
 	rq.errorFormat = found.Errors
 	return found, nil

@@ -27,7 +27,7 @@ func APIRoutes() []*rest.Route {
 }
 
 func isDocument(r *rest.Route) bool {
-	return r.Operation == "jwt/jwks" || r.Operation == "jwt/discovery"
+	return r.Operation == "jwt/jwks" || r.Operation == "jwt/discovery" || r.Operation == "transit/jwks"
 }
 
 // DocumentRoutes returns the routes of an issuer's JWKS and discovery documents.

@@ -45,7 +45,7 @@ func (a *batchResponse) appendResult(b []byte, i int) []byte {
 func (a *batchResponse) SizeHint() int {
 	n := 0
 	for i := range a.results {
-		n += 64 + len(a.results[i].Text) + base64.StdEncoding.EncodedLen(len(a.results[i].Plain))
+		n += sizeOf(&a.results[i])
 	}
 	return n
 }
@@ -99,8 +99,11 @@ func (a singleResponse) AppendData(b []byte) []byte {
 	return b
 }
 
-func (a singleResponse) SizeHint() int {
-	return 64 + len(a.result.Text) + base64.StdEncoding.EncodedLen(len(a.result.Plain))
+func (a singleResponse) SizeHint() int { return sizeOf(a.result) }
+
+// sizeOf estimates the length of a result's JSON.
+func sizeOf(r *transit.Result) int {
+	return 64 + len(r.Text) + len(r.Token) + len(r.KID) + base64.StdEncoding.EncodedLen(len(r.Plain))
 }
 
 // sent describes one top-level request field for warnOutsideBatch.

@@ -27,6 +27,14 @@ func signOptions(rq *rest.Request, o *wire.SignOptions) transit.SignOptions {
 }
 
 func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
+	if transit.SignsSingly(rq.Call, keyRef(rq)) {
+		rq.W.Header().Del(wire.HeaderCoalesce)
+	}
+	if asksForJWT(in) {
+		return signJWT(rq, in)
+	}
+	warnOfJWTFields(rq, in)
+
 	items := make([]transit.Item, 0, max(1, len(in.BatchInput)))
 	batch := in.BatchInput != nil
 	for i := range in.BatchInput {
@@ -37,9 +45,6 @@ func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
 		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
 	} else {
 		warnOutsideBatch(rq, sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
-	}
-	if transit.SignsSingly(rq.Call, keyRef(rq)) {
-		rq.W.Header().Del(wire.HeaderCoalesce)
 	}
 	if batch {
 		if err := rq.ReserveItems(len(items), transit.LongSignatureSize(rq.Call, keyRef(rq))); err != nil {

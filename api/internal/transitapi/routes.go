@@ -20,7 +20,7 @@ func CryptoRoutes() []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "{mount}/sign/{name}", Operation: "transit/sign",
 			Vault: true, Body: rest.DataBody, Effect: rest.NoWrite, TooLargeAdvice: sendHash,
-			Summary: "Sign input with a key.", Handler: rest.Batched[wire.SignData, wire.SignResult](sign)},
+			Summary: "Sign input with a key, or sign claims as a JWT.", Handler: rest.Batched[wire.SignData, wire.SignResult](sign)},
 		{Methods: "POST PUT", Path: "{mount}/verify/{name}", Operation: "transit/verify",
 			Vault: true, Body: rest.DataBody, Effect: rest.NoWrite, TooLargeAdvice: sendHash,
 			Summary: "Verify a signature.", Handler: rest.Batched[wire.VerifyData, wire.VerifyResult](verify)},

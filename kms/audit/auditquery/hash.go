@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/audit/search"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -207,6 +208,8 @@ func hashedForms(kind string, value []byte) [][]byte {
 	switch kind {
 	case gate.HashSignature, gate.HashMAC, gate.HashCiphertext:
 		return [][]byte{decodeResult(value)}
+	case gate.HashSigned, gate.HashVerified, gate.HashMACed:
+		return append([][]byte{value}, signedForms(value)...)
 	case gate.HashToken:
 		if token := []byte(savedtext.JWT(textOf(value))); !bytes.Equal(token, value) {
 			return [][]byte{token, value} // a verifier may have sent it with the same wrapping
@@ -215,6 +218,28 @@ func hashedForms(kind string, value []byte) [][]byte {
 		return claimSpellings(strings.TrimRight(textOf(value), "\r\n"))
 	}
 	return [][]byte{value}
+}
+
+// signedForms returns the inputs from which a transit key may have signed a JWT, or nil if value isn't a JWT. It
+// leaves out the signature, which anyone can attach to forged claims.
+func signedForms(value []byte) [][]byte {
+	const maxSavedJWT = 4 * jose.MaxToken // allows for UTF-16 and line breaks
+	if len(value) > maxSavedJWT {
+		return nil
+	}
+	token, err := jose.Parse(savedtext.JWT(textOf(value)))
+	if err != nil {
+		return nil
+	}
+
+	hash := token.Header.Alg.Hash()
+	if hash == 0 || token.Header.Alg.Symmetric() {
+		return [][]byte{token.SigningInput}
+	}
+
+	digest := hash.New() // for a caller who sent the input with prehashed, as the SDK does
+	digest.Write(token.SigningInput)
+	return [][]byte{token.SigningInput, digest.Sum(nil)}
 }
 
 // decodeResult returns the bytes in "vault:v1:<base64>". Any other value is returned unchanged.

@@ -54,7 +54,7 @@ func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]by
 		if err := CheckAlg(v.Type, alg); err != nil {
 			return nil, err
 		}
-		return u.signInDevice(v, joseOptions(alg), input)
+		return u.signInDevice(v, JOSEOptions(alg), input)
 	}
 
 	release, err := u.acquireCPU(v)
@@ -74,7 +74,7 @@ func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]by
 	if err != nil {
 		return nil, err
 	}
-	o := joseOptions(alg)
+	o := JOSEOptions(alg)
 	if alg.Symmetric() {
 		return x.joseMAC(alg, o, input)
 	}
@@ -102,7 +102,7 @@ func (u *Use) VerifyJOSE(v *keystate.KeyVersion, alg jose.Alg, input, sig []byte
 	if err := CheckAlg(v.Type, alg); err != nil {
 		return false, err
 	}
-	o := joseOptions(alg)
+	o := JOSEOptions(alg)
 	if alg.Symmetric() {
 		x, err := u.secret(s, v)
 		if err != nil {
@@ -133,8 +133,8 @@ func (x *secret) joseMAC(alg jose.Alg, o Options, input []byte) ([]byte, error) 
 	return x.mac.sum(o.Hash, input), nil
 }
 
-// joseOptions returns the signing options for a known algorithm.
-func joseOptions(alg jose.Alg) Options {
+// JOSEOptions returns the signing options for a known algorithm.
+func JOSEOptions(alg jose.Alg) Options {
 	o := Options{JWS: true, Salt: SaltHash, PKCS1v15: alg.Kty() == jose.KtyRSA && !alg.PSS()}
 	switch alg {
 	case jose.ES384, jose.RS384, jose.PS384, jose.HS384:

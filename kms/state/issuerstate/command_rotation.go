@@ -186,6 +186,13 @@ func (c *CompromiseVersion) Apply(tx *Txn) error {
 	switch {
 	case v == nil:
 		return stateerr.ErrKeyMissing
+	case v.MayReportLeak() && tx.AtLevel(stored.Release08Level):
+		leaked := *v
+		leaked.Compromised = tx.Time
+		tx.PutVersion(&leaked)
+		tx.banKID(&i, &leaked)
+		tx.PutIssuer(&i)
+		return nil
 	case !v.State.MayBecome(keystate.Compromised):
 		return stateerr.ErrBadMove
 	}

@@ -22,6 +22,24 @@ func (tx *Txn) BanKey(v *KeyVersion) {
 	}
 }
 
+// ReportLeak marks a destroyed version of a transit key as compromised, and bans its key. The version stays destroyed.
+// The caller must have checked [KeyVersion.MayReportLeak].
+func (tx *Txn) ReportLeak(v *KeyVersion) {
+	leaked := *v
+	leaked.Compromised = tx.Time
+	tx.PutVersion(&leaked)
+
+	// A destroyed version doesn't show whether it had a private key, so an import is banned as a public key would be.
+	scope := ""
+	if v.Imported && v.Device == nil && len(v.Fingerprint) == 0 {
+		scope = v.Mount
+	}
+	if len(v.Identity()) != 0 {
+		id := tx.compromisedKeyID(v, scope)
+		tx.Revocations.Put(&id, revocation.Forever, revocation.MarkRevoked)
+	}
+}
+
 // BanCompromisedKeys bans the key of every compromised version from being imported again. It is needed because clusters
 // below feature level 2 recorded no ban when a version was compromised. Do not call it for a state of VaultLevel, where
 // a destroyed version may have had only a public key.

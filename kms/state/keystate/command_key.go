@@ -154,6 +154,7 @@ type ConfigKey struct {
 	Tags        map[string]string `codec:"t,omitempty"`
 
 	LatestIsSigning *bool `codec:"i,omitempty"` // needs feature level 12
+	PublicJWKS      *bool `codec:"p,omitempty"` // needs feature level 13
 }
 
 func (c *ConfigKey) Apply(tx *Txn) error {
@@ -179,6 +180,7 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 	stored.SetIfPresent(&k.DeletionAllowed, c.DeletionAllowed)
 	stored.SetIfPresent(&k.AutoRotate, c.AutoRotate)
 	stored.SetIfPresent(&k.LatestIsSigning, c.LatestIsSigning)
+	stored.SetIfPresent(&k.PublicJWKS, c.PublicJWKS)
 	if c.Lead != nil {
 		k.Lead = max(*c.Lead, 0)
 	}
@@ -194,21 +196,27 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 }
 
 func (c *ConfigKey) MinLevel() uint64 {
+	if c.PublicJWKS != nil {
+		return stored.Release08Level
+	}
 	if c.LatestIsSigning != nil {
 		return stored.Release07Level
 	}
 	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags || len(c.Tags) != 0, stored.TokensLevel)
 }
 
-// Downgrade drops only a request to turn off LatestIsSigning, which can't be on yet. The other new fields stay, so
-// that the command is rejected instead of being partly applied.
-func (c *ConfigKey) Downgrade(uint64) stored.Command {
-	if c.LatestIsSigning == nil || *c.LatestIsSigning {
-		return c
-	}
+// Downgrade drops only a request to turn off a setting that can't be on yet. The other new fields stay, so that the
+// command is rejected instead of being partly applied.
+func (c *ConfigKey) Downgrade(level uint64) stored.Command {
+	turnsOff := func(setting *bool) bool { return setting != nil && !*setting }
 
 	older := *c
-	older.LatestIsSigning = nil
+	if level < stored.Release07Level && turnsOff(c.LatestIsSigning) {
+		older.LatestIsSigning = nil
+	}
+	if level < stored.Release08Level && turnsOff(c.PublicJWKS) {
+		older.PublicJWKS = nil
+	}
 	return &older
 }
 

@@ -52,6 +52,8 @@ type Key struct {
 	Lead int64 `codec:"o,omitempty"`
 	// LatestIsSigning makes a read without query parameters report the signing version as the latest one.
 	LatestIsSigning bool `codec:"s,omitempty"` // field added in feature level 12
+	// PublicJWKS lets anyone read the key's JWKS without a token.
+	PublicJWKS bool `codec:"p,omitempty"` // field added in feature level 13
 
 	// Derived is set if each request names a context, from which its key is derived. Convergent is
 	// set if equal plaintexts under one context give equal ciphertexts. Neither ever changes.
@@ -90,6 +92,9 @@ func (k *Key) Labelled() Labels {
 
 // MinLevel returns the lowest cluster feature level that supports every field set in k.
 func (k *Key) MinLevel() uint64 {
+	if k.PublicJWKS {
+		return stored.Release08Level
+	}
 	if k.LatestIsSigning || k.OnDevice() {
 		return stored.Release07Level
 	}
@@ -164,6 +169,7 @@ func (k *Key) CheckNext(v *KeyVersion) error {
 func (k *Key) MergeSettings(own, o *Key) {
 	k.AutoRotate, k.Lead, k.Labels = o.AutoRotate, o.Lead, o.Labels
 	k.LatestIsSigning = o.LatestIsSigning
+	k.PublicJWKS = own.PublicJWKS // a restore neither reveals the keys again nor takes them from their verifiers
 	k.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed
 	k.MinDecryption = max(own.MinDecryption, o.MinDecryption)
 	k.MinEncryption = max(own.MinEncryption, o.MinEncryption)

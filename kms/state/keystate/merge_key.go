@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // mergeKeys merges each key in the backup. Keys created after the backup are unchanged.
@@ -259,6 +260,9 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 		if !m.misfits(k, o) {
 			v.Iss, v.PartnerKID = cmp.Or(own.Iss, o.Iss), cmp.Or(own.PartnerKID, o.PartnerKID)
 		}
+	}
+	if v.State == Destroyed && m.AtLevel(stored.Release08Level) { // either copy may have been reported as compromised
+		v.Compromised = cmp.Or(own.Compromised, o.Compromised)
 	}
 	v.Encryptions = max(own.Encryptions, o.Encryptions)
 	v.RemoveAt = max(own.RemoveAt, o.RemoveAt)

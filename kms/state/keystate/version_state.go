@@ -58,8 +58,11 @@ func (s VersionState) Produces() bool { return s == Active }
 // Accepts reports whether a version in state s can verify and decrypt.
 func (s VersionState) Accepts() bool { return s == Active || s == Retired }
 
-// Published reports whether an issuer's version in state s appears in the JWKS.
-func (s VersionState) Published() bool { return s == Pending || s == Active || s == Retired }
+// MayReportLeak reports whether v is destroyed, but can still be marked as compromised. Copies of a private key can
+// outlive the version, for example in the file from which it was imported. It needs feature level 13.
+func (v *KeyVersion) MayReportLeak() bool {
+	return v.State == Destroyed && !v.IsLost() && v.Compromised == 0
+}
 
 // CheckMove checks that an operator may move version v of k to the given state. It refuses
 // transitions that only the scheduler, a rotation or jwt/compromise may make. The error wraps
@@ -82,6 +85,10 @@ func (k *Key) CheckMove(v *KeyVersion, to VersionState) error {
 			"or destroy the version so that no backup can bring it back")
 	case from == to:
 		return because("it is already " + string(from))
+	case from == Destroyed && to == Compromised && v.Compromised != 0:
+		return because("it is already marked as compromised")
+	case from == Destroyed && to == Compromised && k.Issuer != "":
+		return because("it belongs to an issuer; use jwt/compromise/" + k.Issuer + " instead")
 	case from == Destroyed:
 		return because("it is destroyed")
 	case from == Pending && to == Active && k.Outbound:

@@ -1,4 +1,4 @@
-package jwtapi
+package rest
 
 import (
 	"strings"
