@@ -15,6 +15,7 @@ export const key = {
   "deletion_allowed": {"type":"check","later":true,"hint":"Allow the key to be deleted."},
   "rotation_lead_time": {"type":"duration","later":true,"hint":"How long a new version stays pending before it signs or encrypts. It can be up to 90 days, and 0 activates a new version immediately."},
   "latest_is_signing": {"type":"check","later":true,"hint":"Report the signing version as `latest_version` to Vault's clients, such as cosign and Dex. They need this if the key has a rotation lead time. It affects only reads without query parameters."},
+  "public_jwks": {"type":"check","later":true,"hint":"Let anyone read the key's JWKS without a token, at `MOUNT/keys/NAME/jwks.json`. The key must be able to sign JWTs."},
 };
 
 export const issuer = {
