@@ -339,11 +339,11 @@ func TestRefusalsAreAudited(t *testing.T) {
 	}
 }
 
-func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
+func TestDocumentRoutesArePublic(t *testing.T) {
 	t.Parallel()
 	want := []string{
 		"/issuers/{issuer}/jwks.json", "/issuers/{issuer}/.well-known/openid-configuration",
-		"/.well-known/oauth-authorization-server/issuers/{issuer}",
+		"/.well-known/oauth-authorization-server/issuers/{issuer}", "{mount}/keys/{name}/jwks.json",
 	}
 	routes := resttest.DocumentRoutes()
 	if len(routes) != len(want) {

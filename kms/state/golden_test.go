@@ -129,6 +129,7 @@ func goldenCommands() map[string]Command {
 		"rotate-key-jwt-kid":        &keystate.RotateKey{Version: keystate.KeyVersion{Name: "web", Number: 3, JWTKID: "2024"}},
 		"rotate-key-secret-sum":     &keystate.RotateKey{Version: keystate.KeyVersion{Name: "web", Number: 3, SecretSum: []byte{1}}},
 		"amend-version-jwt-kid":     &keystate.AmendVersion{Name: "web", Number: 1, Public: []byte{1}, JWTKID: "2024"},
+		"config-key-public-jwks":    &keystate.ConfigKey{Mount: testMount, Name: "web", PublicJWKS: ptr(true)},
 		"config-key-latest-signs":   &keystate.ConfigKey{Mount: testMount, Name: "web", LatestIsSigning: ptr(true)},
 		"rotate-key-no-lead":        &keystate.RotateKey{Version: keystate.KeyVersion{Mount: testMount, Name: "web", Number: 3}, NoLead: true},
 		"set-version-state-replace": &SetVersionState{Mount: testMount, Name: "web", Number: 2, State: keystate.Compromised, Replace: true},

@@ -32,6 +32,7 @@ func TestRouterDetectsUnroutedPolicyRules(t *testing.T) {
 		"sys/heatlh": false, "sys/*": true, "sys/+": true, "auth/token/create": true, "auth/token/creat": false, "auth/token/*": true, "auth/*": true, "auth/+/login": true,
 		"auth/approle/role/+/secret-id": true, "auth/approle/rol/+": false, "jwt/sign/acme/access": true, "jwt/sing/acme/access": false,
 		"jwt/token/acme": true, "jwt/token/*": true, "jwt/token/acme/access": false, "jwt/tokens/acme": false,
+		"transit/keys/web/jwks": false, // the rule for the key covers it
 		// These paths are under mounts that do not exist. They count as served, because the mounts
 		// may be added later.
 		"kv/data/web": true, "payments/sign/web": true, "payments/sing/web": true, "auth/ldap/login/ann": true, "auth/ldap/*": true,
@@ -41,7 +42,7 @@ func TestRouterDetectsUnroutedPolicyRules(t *testing.T) {
 		}
 	}
 	for _, r := range routeTable("/v1/") {
-		path := strings.TrimPrefix(concrete(r.Path), "/v1/")
+		path := strings.TrimPrefix(concrete(strings.TrimSuffix(r.Path, r.PolicyOmits)), "/v1/")
 		for _, rule := range []string{path, path + "/", path + "*", path + "/*", path[:strings.LastIndexByte(path, '/')] + "/+"} {
 			if !s.Serves(rule) {
 				t.Errorf("%s does not match %s", rule, r.Path)

@@ -21,7 +21,7 @@ func Routes(prefixes ...string) (routes []*rest.Route) {
 	return routes
 }
 
-// APIRoutes returns the routes below /v1/ and the endpoints of an issuer.
+// APIRoutes returns the routes below /v1/ and the endpoints of an issuer, apart from the public documents.
 func APIRoutes() []*rest.Route {
 	return slices.DeleteFunc(Routes("/v1/", "/issuers/"), isDocument)
 }
@@ -30,7 +30,7 @@ func isDocument(r *rest.Route) bool {
 	return r.Operation == "jwt/jwks" || r.Operation == "jwt/discovery" || r.Operation == "transit/jwks"
 }
 
-// DocumentRoutes returns the routes of an issuer's JWKS and discovery documents.
+// DocumentRoutes returns the routes of the public JWKS and discovery documents.
 func DocumentRoutes() []*rest.Route {
 	return slices.DeleteFunc(Routes("/"), func(r *rest.Route) bool { return !isDocument(r) })
 }
