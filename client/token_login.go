@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,20 +16,31 @@ import (
 //
 // While a new login fails, the source returns the old token until it expires. If the server rejects
 // a token early, as after a revocation, the client logs in and sends the call once more; see [Config.Token].
+// Calls that need a token at the same time share one login, and its error.
 func (a AppRole) TokenSource(roleID string, secretID Secret) TokenSource {
 	return newLoginSource(func(ctx context.Context) (*wire.Auth, error) { return a.Login(ctx, roleID, secretID) }).token
 }
 
 func newLoginSource(issue func(context.Context) (*wire.Auth, error)) *loginSource {
-	return &loginSource{issue: issue, now: time.Now, turn: make(chan struct{}, 1)}
+	return &loginSource{issue: issue, now: time.Now}
 }
 
 type loginSource struct {
 	issue func(context.Context) (*wire.Auth, error) // makes one login
 	now   func() time.Time
 
-	turn    chan struct{} // holds a value during a login; unlike a mutex, it can be awaited with a context
 	current atomic.Pointer[loginToken]
+
+	mu      sync.Mutex    // never held during a login
+	running *loginAttempt // nil unless a caller is logging in
+}
+
+// loginAttempt is one caller's login, for which other callers may wait. They read its result after done is closed. It
+// has neither a token nor an error if that caller gave up, because that says nothing about another caller's login.
+type loginAttempt struct {
+	done  chan struct{}
+	token *loginToken
+	err   error
 }
 
 // loginToken is the immutable result of a login.
@@ -52,31 +64,58 @@ func (s *loginSource) token(ctx context.Context) (Secret, error) {
 	return t.token, nil
 }
 
-// usable returns a token that has not expired. Only one caller logs in at a time, and the others
-// wait for it only if there is no such token.
+// usable returns a token that has not expired. Only one caller logs in at a time. The others wait for it only if there
+// is no such token, and then share its result. If each repeated a failed login in turn, calls would pile up during an
+// outage.
 func (s *loginSource) usable(ctx context.Context) (*loginToken, error) {
-	old := s.current.Load()
-	if old != nil && s.now().Before(old.refresh) {
-		return old, nil
-	}
-	select {
-	case s.turn <- struct{}{}:
-	default:
+	for {
+		old := s.current.Load()
+		if old != nil && s.now().Before(old.refresh) {
+			return old, nil
+		}
+
+		attempt, started := s.startOrJoin()
+		if started {
+			defer s.finish(attempt)
+			return s.login(ctx, attempt)
+		}
 		if old != nil && s.now().Before(old.expires) {
 			return old, nil
 		}
+
 		select {
-		case s.turn <- struct{}{}:
+		case <-attempt.done:
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+		if attempt.token != nil || attempt.err != nil {
+			return attempt.token, attempt.err
+		}
 	}
-	defer func() { <-s.turn }()
-	return s.login(ctx)
 }
 
-// login replaces the current token, unless another caller just did.
-func (s *loginSource) login(ctx context.Context) (*loginToken, error) {
+// startOrJoin returns the running attempt. If started is true, the caller must make the attempt and finish it.
+func (s *loginSource) startOrJoin() (attempt *loginAttempt, started bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.running != nil {
+		return s.running, false
+	}
+	s.running = &loginAttempt{done: make(chan struct{})}
+	return s.running, true
+}
+
+func (s *loginSource) finish(attempt *loginAttempt) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.running = nil
+	close(attempt.done)
+}
+
+// login replaces the current token, unless another caller just did. It stores the result for waiters in attempt.
+func (s *loginSource) login(ctx context.Context, attempt *loginAttempt) (*loginToken, error) {
 	old, began := s.current.Load(), s.now().Round(0)
 	if old != nil && began.Before(old.refresh) {
 		return old, nil
@@ -89,6 +128,11 @@ func (s *loginSource) login(ctx context.Context) (*loginToken, error) {
 	}
 	auth, err := s.issue(ctx)
 	if err != nil {
+		callerGaveUp := !fitsDeadline(ctx, 0)
+		if !callerGaveUp {
+			attempt.err = err
+		}
+
 		now := s.now().Round(0)
 		if old == nil || !now.Before(old.expires) {
 			return nil, err
@@ -99,6 +143,7 @@ func (s *loginSource) login(ctx context.Context) (*loginToken, error) {
 	ttl := time.Duration(auth.LeaseDuration) * time.Second
 	t := &loginToken{auth.ClientToken, began.Add(ttl / 3 * 2), began.Add(ttl)}
 	s.current.Store(t)
+	attempt.token = t
 	if c := callerOf(ctx); c != nil && c.onLogin != nil {
 		c.onLogin(auth)
 	}
