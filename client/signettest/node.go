@@ -8,9 +8,9 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -98,20 +98,40 @@ func startProcess() (output io.Reader, stop func(), err error) {
 		return strings.HasPrefix(variable, "SIGNET_")
 	})
 
+	exited := make(chan struct{})
 	output, err = cmd.StdoutPipe()
 	if err == nil {
 		cmd.Stderr = cmd.Stdout
-		err = cmd.Start()
+		started := make(chan error)
+		go run(ctx, cmd, started, exited)
+		err = <-started
 	}
 	if err != nil {
 		cancel()
 		return nil, nil, fmt.Errorf("signettest: start %s: %w", binary, err)
 	}
 
-	return output, sync.OnceFunc(func() {
+	return output, func() {
 		cancel()
-		_ = cmd.Wait() // it reports the cancellation
-	}), nil
+		<-exited
+	}, nil
+}
+
+// run starts cmd, and closes exited after ctx has ended and the process has exited.
+func run(ctx context.Context, cmd *exec.Cmd, started chan<- error, exited chan<- struct{}) {
+	// Linux signals the node when the thread that started it ends, so that thread must not be given to other work.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	defer close(exited)
+
+	err := cmd.Start()
+	started <- err
+	if err != nil {
+		return
+	}
+
+	<-ctx.Done()   // Wait closes the output, which still has to explain a failed start
+	_ = cmd.Wait() // it reports the cancellation
 }
 
 // awaitReady reads the node's address and root token from its output.

@@ -324,7 +324,9 @@ func (p *pod) exec(token, stdin string, args ...string) (out []byte, err error) 
 func (p *pod) run() {
 	t, cmd := p.k.t, p.command(p.spec.Args...)
 	cmd.Stdout, cmd.Stderr = &p.log, &p.log
-	must(t, p.host.Do(cmd.Start))
+	waited := make(chan error, 1)
+	start := func() error { return p.host.Do(cmd.Start) }
+	must(t, daemon.StartOnOwnThread(start, func() { waited <- cmd.Wait() }))
 	p.process, p.exited = cmd.Process, make(chan error, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	var probes sync.WaitGroup
@@ -333,7 +335,7 @@ func (p *pod) run() {
 		probes.Wait()
 	}
 	go func() {
-		err := cmd.Wait()
+		err := <-waited
 		if ctx.Err() == nil {
 			t.Errorf("%s exited: %v", p.name, err)
 		}

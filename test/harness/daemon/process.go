@@ -61,13 +61,14 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 	p.cmd.Env = append(p.cmd.Environ(), o.Env...)
 	SignalOnParentExit(p.cmd, syscall.SIGKILL)
 	began := time.Now()
-	if err := o.Launch(p.cmd.Start); err != nil {
-		return nil, err
-	}
-	go func() {
+	start := func() error { return o.Launch(p.cmd.Start) }
+	wait := func() {
 		p.err = p.cmd.Wait()
 		close(p.exited)
-	}()
+	}
+	if err := StartOnOwnThread(start, wait); err != nil {
+		return nil, err
+	}
 	select {
 	case p.URL = <-stdout.url:
 	case <-p.exited:
