@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/signet-kms/signet/client/jose"
@@ -15,7 +16,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// ErrKeySetStale means that a [KeySet] hasn't been able to read its key for longer than [KeySetOptions.MaxStale].
+// ErrKeySetStale means that a [KeySet] hasn't been able to read its key for longer than [KeySetOptions.MaxStale],
+// or that it started during an outage and hasn't read its key yet.
 var ErrKeySetStale = errors.New("the key set is out of date")
 
 // publishIntervals is the number of refresh intervals for which a version is published before it signs: one for all
@@ -40,6 +42,10 @@ type KeySet struct {
 
 	cache *keycache.Cache[jwtKeys]
 	stop  context.CancelFunc
+
+	mu          sync.Mutex // guards the fields below
+	demanded    time.Time  // when a caller last started a refresh early
+	demandedFor int        // the rejected version that caused that refresh, or 0
 }
 
 // KeySetOptions configures [Transit.KeySet]. The zero value is usable.
@@ -54,13 +60,21 @@ type KeySetOptions struct {
 
 	// OnError, if it is set, is called whenever a refresh fails. It must not block or call the key set.
 	OnError func(error)
+
+	// StartDuringOutage makes [Transit.KeySet] return an empty key set instead of an error if Signet is unreachable,
+	// sealed, or overloaded. It waits for Signet for at most five seconds, or until the deadline of its context.
+	//
+	// Until a refresh succeeds, the key set responds with 503, and its methods return [ErrKeySetStale]. Set OnError too,
+	// because a mistake such as a wrong key name can then show only after Signet returns.
+	StartDuringOutage bool
 }
 
 // KeySet reads a transit key, and keeps reading it in the background until [KeySet.Close]. alg is the algorithm of
 // your tokens, as for [Signer.SignJWS]. ctx limits only the first read.
 //
 // The client needs the read capability on MOUNT/keys/NAME, and update on MOUNT/sign/NAME. Errors include
-// [ErrNotFound], [ErrNotASigningKey], and [ErrSignerOptions].
+// [ErrNotFound], [ErrNotASigningKey], and [ErrSignerOptions]. If Signet is down, the error matches [ErrUnavailable],
+// unless you set [KeySetOptions.StartDuringOutage].
 func (t Transit) KeySet(ctx context.Context, name, alg string, options KeySetOptions) (*KeySet, error) {
 	options.RefreshInterval = orDefault(options.RefreshInterval, 30*time.Second)
 	options.MaxStale = orDefault(options.MaxStale, time.Hour)
@@ -78,15 +92,17 @@ func (t Transit) KeySet(ctx context.Context, name, alg string, options KeySetOpt
 				options.OnError(err)
 			}
 		},
-		Now:         time.Now,
-		DemandEvery: time.Second,
-		Automatic:   true,
+		Now:       time.Now,
+		Automatic: true,
 	})
 
 	done, _ := s.cache.Refresh()
 	err := awaitRefresh(ctx, done)
 	if err == nil {
 		err = s.cache.Load().Err
+	}
+	if options.StartDuringOutage && isOutage(err) {
+		err = checkKnownAlgorithm(s.alg)
 	}
 	if err != nil {
 		s.Close()
@@ -114,7 +130,7 @@ func (s *KeySet) Sign(ctx context.Context, sign func(key *Signer) ([]byte, error
 	}
 
 	token, err := sign(key.withContext(ctx))
-	if !hasCode(err, wire.VersionState, wire.VersionTooOld, wire.VersionTooNew, wire.KeyDeleted, wire.KeyNotFound) {
+	if !rejectsVersion(err) {
 		return token, err
 	}
 
@@ -127,31 +143,11 @@ func (s *KeySet) Sign(ctx context.Context, sign func(key *Signer) ([]byte, error
 
 // Current returns the version that signs now. Call it for each token, and prefer [KeySet.Sign] where you can. If no
 // version can sign, for example because the key is suspended, the error matches [ErrNotASigningKey].
+//
+// The signer never changes its version, because your token already has its kid. If Signet rejects that version, the
+// signature fails, and the key set refreshes before it returns the error. The next call of Current then returns the
+// version's successor.
 func (s *KeySet) Current(ctx context.Context) (*Signer, error) { return s.signerOtherThan(ctx, 0) }
-
-// signerOtherThan returns the signing version. If there is none, or if it is the rejected one, it refreshes early.
-func (s *KeySet) signerOtherThan(ctx context.Context, rejected int) (*Signer, error) {
-	// It can take two refreshes, because one that is already running may have read the key before it changed.
-	for refreshes := 0; ; refreshes++ {
-		state := s.cache.Load()
-		stale := s.checkFresh(state)
-		signer := state.Keys.signer
-
-		switch {
-		case stale == nil && signer != nil && signer.version != rejected:
-			return signer, nil
-		case refreshes == 2 && stale != nil:
-			return nil, stale
-		case refreshes == 2:
-			return nil, fmt.Errorf("the key %s has no active version to sign with: %w", s.name, ErrNotASigningKey)
-		}
-
-		done, _ := s.cache.Demand(state)
-		if err := awaitRefresh(ctx, done); err != nil {
-			return nil, err
-		}
-	}
-}
 
 // JWKS returns the public keys as a JSON Web Key Set (RFC 7517, section 5), or [ErrKeySetStale]. It makes no request.
 func (s *KeySet) JWKS() ([]byte, error) {
@@ -173,10 +169,24 @@ func (s *KeySet) PublicKeys() (map[string]crypto.PublicKey, error) {
 }
 
 // ServeHTTP serves the JWKS, or responds with 503 if the key set is stale. It never calls Signet, so you can expose it
-// to the internet.
+// to the internet. Like an issuer's JWKS, it allows requests from any origin, unless your own middleware has already
+// set Access-Control-Allow-Origin.
 func (s *KeySet) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if w.Header().Get("Access-Control-Allow-Origin") == "" {
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+	}
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+
+	if r.Method == http.MethodOptions {
+		w.Header().Set("Access-Control-Allow-Methods", "GET, HEAD")
+		w.Header().Set("Access-Control-Allow-Headers", "If-None-Match")
+		w.Header().Set("Access-Control-Max-Age", "86400")
+		w.Header().Set("Allow", "GET, HEAD, OPTIONS")
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		w.Header().Set("Allow", "GET, HEAD")
+		w.Header().Set("Allow", "GET, HEAD, OPTIONS")
 		http.Error(w, "use GET to read the public keys", http.StatusMethodNotAllowed)
 		return
 	}
@@ -195,9 +205,18 @@ func (s *KeySet) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // refresh reads the key into next. If Signet doesn't say what the key is now, next keeps the previous versions.
 func (s *KeySet) refresh(ctx context.Context, next *keycache.State[jwtKeys]) error {
+	if first := next.Due.IsZero(); first && s.options.StartDuringOutage {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, outageStartWait)
+		defer cancel()
+	}
+
 	key, err := s.transit.ReadKey(ctx, s.name)
 	now := time.Now()
 	next.Due = now.Add(s.options.RefreshInterval)
+	if isOutage(err) && !next.Usable(now) {
+		next.Due = now.Add(min(s.options.RefreshInterval, outagePause(err)))
+	}
 
 	deleted := hasCode(err, wire.NotFound, wire.KeyNotFound, wire.KeyDeleted)
 	if err != nil && !deleted {
@@ -207,8 +226,16 @@ func (s *KeySet) refresh(ctx context.Context, next *keycache.State[jwtKeys]) err
 	if err == nil {
 		next.Keys, err = s.transit.jwtKeys(key, s.alg, now.Add(-publishIntervals*s.options.RefreshInterval))
 	}
+	if err != nil && next.Expires.IsZero() {
+		// The key set has never worked, so its name or algorithm may be wrong. An empty JWKS would make verifiers
+		// drop the keys that they got from the service's other instances.
+		return err
+	}
 	if err != nil {
 		next.Keys = jwtKeys{jwks: jose.AppendJWKS(nil)}
+	}
+	if next.Keys.signer != nil {
+		next.Keys.signer.keySet = s
 	}
 
 	// Round selects the wall clock, because the monotonic clock stops while the host is suspended.
@@ -218,13 +245,18 @@ func (s *KeySet) refresh(ctx context.Context, next *keycache.State[jwtKeys]) err
 
 // checkFresh returns [ErrKeySetStale], with its cause, if state is too old to use.
 func (s *KeySet) checkFresh(state *keycache.State[jwtKeys]) error {
-	switch {
-	case state.Usable(time.Now()):
+	if state.Usable(time.Now()) {
 		return nil
-	case state.Err == nil:
-		return fmt.Errorf("%s: %w", s.name, ErrKeySetStale)
 	}
-	return fmt.Errorf("%s: %w: %w", s.name, ErrKeySetStale, state.Err)
+
+	err := fmt.Errorf("%s: %w", s.name, ErrKeySetStale)
+	if state.Expires.IsZero() {
+		err = fmt.Errorf("%w, because it hasn't been able to read the key since it started", err)
+	}
+	if state.Err != nil {
+		err = fmt.Errorf("%w: %w", err, state.Err)
+	}
+	return err
 }
 
 // awaitRefresh waits until done is closed. A nil channel means that no refresh is running.

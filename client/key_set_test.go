@@ -265,8 +265,43 @@ func TestKeySetHandler(t *testing.T) {
 		if got := w.request("HEAD").Header().Get("Cache-Control"); got != "public, max-age=30" {
 			t.Errorf("got Cache-Control %q, want one refresh interval", got)
 		}
+		if got := w.request("GET").Header().Get("Access-Control-Allow-Origin"); got != "*" {
+			t.Errorf("got Access-Control-Allow-Origin %q, want *", got)
+		}
 		if got := w.request("POST").Code; got != http.StatusMethodNotAllowed {
 			t.Errorf("POST got the status %d, want 405", got)
+		}
+	})
+}
+
+func TestKeySetRespondsToAPreflight(t *testing.T) {
+	watchKey(t, func(t *testing.T, w *watchedKey) {
+		response := w.request("OPTIONS")
+
+		if response.Code != http.StatusNoContent {
+			t.Errorf("got the status %d, want 204", response.Code)
+		}
+		for name, want := range map[string]string{
+			"Access-Control-Allow-Origin":  "*",
+			"Access-Control-Allow-Methods": "GET, HEAD",
+			"Access-Control-Allow-Headers": "If-None-Match",
+			"Access-Control-Max-Age":       "86400",
+		} {
+			if got := response.Header().Get(name); got != want {
+				t.Errorf("got %s %q, want %q", name, got, want)
+			}
+		}
+	})
+}
+
+func TestKeySetKeepsTheServicesOwnCORSHeader(t *testing.T) {
+	watchKey(t, func(t *testing.T, w *watchedKey) {
+		recorder := httptest.NewRecorder()
+		recorder.Header().Set("Access-Control-Allow-Origin", "https://shop.example")
+		w.ServeHTTP(recorder, httptest.NewRequest("GET", "/jwks.json", nil))
+
+		if got := recorder.Header().Get("Access-Control-Allow-Origin"); got != "https://shop.example" {
+			t.Errorf("got Access-Control-Allow-Origin %q, want the service's own", got)
 		}
 	})
 }

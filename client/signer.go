@@ -49,6 +49,9 @@ type Signer struct {
 	// ctx, if it is set, is the context of Sign. KeySet.Sign sets it for libraries that know only crypto.Signer.
 	ctx context.Context
 
+	// keySet, if it is set, is the key set that chose this version. It learns when the server rejects the version.
+	keySet *KeySet
+
 	// needsApproval allows a retry after an unknown outcome, because an approval counts each digest only once.
 	needsApproval bool
 
@@ -219,6 +222,10 @@ func (s *Signer) send(ctx context.Context, req wire.SignRequest, digest []byte) 
 	}
 	req.Input, req.Context = item.Input, item.Context
 	out, err := s.transit.sign(ctx, s.key, call{body: req, batchable: asItem, repeatable: s.needsApproval})
+	if s.keySet != nil && rejectsVersion(err) {
+		// The caller may have put this version's kid into the input, so the successor must not sign it.
+		return nil, s.keySet.followRejection(ctx, s.version, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,10 @@ func (s rotatingSigner) Sign(payload []byte) (signed *jose.JSONWebSignature, err
 }
 
 // Opaque returns one key version in the form that jose.SigningKey accepts. Use it with a framework that calls
-// jose.NewSigner itself, and get the version from [client.KeySet.Current] for each token.
+// jose.NewSigner itself, and get the version from [client.KeySet.Current] for each token. If Signet rejects the
+// version, that token fails, and the next call of Current returns the successor.
+//
+// The framework must use go-jose v4. For v3, implement that version's OpaqueSigner with [client.Signer.SignJWS].
 func Opaque(ctx context.Context, key *client.Signer, alg jose.SignatureAlgorithm) jose.OpaqueSigner {
 	return opaqueSigner{ctx: ctx, key: key, alg: alg}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/go-jose/go-jose/v4"
@@ -46,6 +47,32 @@ func TestOneSignerFollowsTheKey(t *testing.T) {
 	if got := options.ExtraHeaders["kid"]; got != "left over" {
 		t.Errorf("the caller's options now have the kid %v", got)
 	}
+}
+
+func TestOpaqueFollowsTheKeyAfterOneFailure(t *testing.T) {
+	t.Parallel()
+	keys, compromise := newKeySet(t)
+	sign := func() error {
+		key, err := keys.Current(t.Context())
+		check(t, err)
+		opaque := gojose.Opaque(t.Context(), key, jose.PS256)
+		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.PS256, Key: opaque}, nil)
+		check(t, err)
+
+		_, err = signer.Sign([]byte("{}"))
+		return err
+	}
+
+	compromise()
+	err := sign()
+	if err == nil {
+		t.Fatal("a token with the compromised version's kid was signed")
+	}
+	if strings.Contains(err.Error(), "key_version") {
+		t.Errorf("the error advises what a framework can't do: %v", err)
+	}
+
+	check(t, sign())
 }
 
 func TestSignerUsesItsContext(t *testing.T) {
