@@ -21,8 +21,9 @@
 //
 // # Logging in
 //
-// Set [Config.Token] to a source such as [AppRole.TokenSource]. The client then logs in on first use, before its token
-// expires, and after its token is revoked. In a CI job or a Pod, [FromEnvironment] can do this without any code.
+// [FromEnvironment] logs in without any code if you set SIGNET_ROLE_ID_FILE and SIGNET_SECRET_ID_FILE, or SIGNET_ROLE
+// and SIGNET_JWT_FILE. Otherwise, set [Config.Token] to a source such as [AppRole.TokenSource]. The client logs in on
+// first use, before its token expires, and after its token is revoked.
 //
 // # Errors and retries
 //
