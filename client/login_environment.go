@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -14,32 +15,62 @@ import (
 
 // LoginSettings describe a login that needs no person.
 type LoginSettings struct {
-	Method  string // "jwt", "kubernetes" or "cert"; the default is "jwt" if JWT or JWTFile is set
+	// Method is "approle", "jwt", "kubernetes", or "cert". The default is "approle" if RoleIDFile is set, and "jwt" if
+	// JWT or JWTFile is set. The fields of other methods are ignored.
+	Method  string
 	Mount   string // path below auth/; the default is the method's name
-	Role    string
+	Role    string // not used by approle, where the role ID identifies the role
 	JWT     Secret // text that holds the JWT; see [ExtractJWT]
 	JWTFile string // for kubernetes, the default is [ServiceAccountTokenPath]
+
+	// RoleIDFile and SecretIDFile are the paths of the files for approle. Each contains its ID, or the whole output of
+	// the command that returned it. The secret ID's file must not be accessible to all users. Leave SecretIDFile empty
+	// for a role that doesn't require a secret ID.
+	RoleIDFile, SecretIDFile string
 }
 
-// LoginFromEnvironment reads SIGNET_AUTH_METHOD, SIGNET_AUTH_MOUNT, SIGNET_ROLE, SIGNET_JWT and
-// SIGNET_JWT_FILE.
+// LoginFromEnvironment reads SIGNET_AUTH_METHOD, SIGNET_AUTH_MOUNT, SIGNET_ROLE, SIGNET_JWT, SIGNET_JWT_FILE,
+// SIGNET_ROLE_ID_FILE, and SIGNET_SECRET_ID_FILE. If the last two select the method, it sets Method to "approle".
 func LoginFromEnvironment() LoginSettings {
 	l := LoginSettings{
-		Method: strings.ToLower(savedtext.Getenv("SIGNET_AUTH_METHOD")), Mount: savedtext.Getenv("SIGNET_AUTH_MOUNT"),
-		Role: savedtext.Getenv("SIGNET_ROLE"), JWTFile: savedtext.Getenv("SIGNET_JWT_FILE"),
+		Method:       strings.ToLower(savedtext.Getenv("SIGNET_AUTH_METHOD")),
+		Mount:        savedtext.Getenv("SIGNET_AUTH_MOUNT"),
+		Role:         savedtext.Getenv("SIGNET_ROLE"),
+		JWTFile:      savedtext.Getenv("SIGNET_JWT_FILE"),
+		RoleIDFile:   savedtext.Getenv("SIGNET_ROLE_ID_FILE"),
+		SecretIDFile: savedtext.Getenv("SIGNET_SECRET_ID_FILE"),
 	}
 	if jwt := savedtext.Getenv("SIGNET_JWT"); jwt != "" {
 		l.JWT = wire.SecretOf(jwt)
+	}
+	if l.usesAppRole() {
+		l.Method = "approle"
 	}
 	return l
 }
 
 func (l LoginSettings) hasJWT() bool { return l.JWTFile != "" || !l.JWT.IsZero() }
 
+func (l LoginSettings) hasIDFile() bool { return l.RoleIDFile != "" || l.SecretIDFile != "" }
+
+func (l LoginSettings) usesAppRole() bool {
+	selectedByFiles := l.Method == "" && l.hasIDFile() && !l.hasJWT()
+	return l.Method == "approle" || selectedByFiles
+}
+
 // Login logs in as l describes, and returns the new token. The client needs no token to call it. If l
 // describes no login, the error matches [ErrNoToken].
 func (c *Client) Login(ctx context.Context, l LoginSettings) (*wire.Auth, error) {
 	switch {
+	case l.usesAppRole():
+		ids, err := l.readAppRoleIDs()
+		if err != nil {
+			return nil, err
+		}
+		return c.loginWithIDs(ctx, l.Mount, ids)
+	case l.Method == "" && l.hasIDFile():
+		return nil, errors.New("both a JWT and AppRole files are configured; " +
+			"set SIGNET_AUTH_METHOD to jwt or approle to choose one")
 	case l.Method == "cert":
 		return c.CertAuth(l.Mount).Login(ctx, l.Role)
 	case l.Method == "kubernetes", l.Method == "jwt", l.Method == "" && l.hasJWT():
@@ -52,10 +83,31 @@ func (c *Client) Login(ctx context.Context, l LoginSettings) (*wire.Auth, error)
 		return nil, fmt.Errorf("%w: the oidc auth method needs an interactive login; run: signet login --method oidc",
 			ErrNoToken)
 	case l.Method == "":
-		return nil, fmt.Errorf("%w: a role alone is not enough: set SIGNET_JWT_FILE or SIGNET_JWT, or SIGNET_AUTH_METHOD to kubernetes or cert", ErrNoToken)
+		return nil, fmt.Errorf("%w: a role alone is not enough: set SIGNET_JWT_FILE or SIGNET_JWT, "+
+			"SIGNET_ROLE_ID_FILE for AppRole, or SIGNET_AUTH_METHOD to kubernetes or cert", ErrNoToken)
 	}
-	return nil, fmt.Errorf("%w: SIGNET_AUTH_METHOD must be jwt, kubernetes, or cert; to choose a mount path, "+
+	return nil, fmt.Errorf("%w: SIGNET_AUTH_METHOD must be approle, jwt, kubernetes, or cert; to choose a mount path, "+
 		"set SIGNET_AUTH_MOUNT", ErrNoToken)
+}
+
+// TokenSource returns a source for [Config.Token] that logs in as l describes, and ignores SIGNET_TOKEN and stored
+// tokens. It logs in through the client that needs the token, and repeats the login as [AppRole.TokenSource] does.
+// Don't share it among the clients of different clusters.
+//
+// For approle, TokenSource fails if it can't read the files now. The source reads them again for every call, and logs
+// in again if an ID has changed. While a file is unusable, it uses the previous IDs and warns through [Config.Warn].
+// Any other mistake in l is reported by the first call that needs a token.
+func (l LoginSettings) TokenSource() (TokenSource, error) {
+	if !l.usesAppRole() {
+		login := func(ctx context.Context, c *Client) (*wire.Auth, error) { return c.Login(ctx, l) }
+		return newLoginSource(asCaller(login)).token, nil
+	}
+
+	source := &appRoleSource{settings: l}
+	if _, err := source.current(); err != nil {
+		return nil, err
+	}
+	return source.token, nil
 }
 
 func (l LoginSettings) readJWT(ctx context.Context) (Secret, error) {
@@ -78,11 +130,11 @@ func (l LoginSettings) readJWT(ctx context.Context) (Secret, error) {
 //
 //  1. SIGNET_TOKEN.
 //  2. The token that `signet login` stored for the calling client's server; see [StoredToken].
-//  3. The token of a login with [LoginFromEnvironment], which is repeated as by [AppRole.TokenSource].
+//  3. The token of a login with [LoginFromEnvironment], which is repeated as by [LoginSettings.TokenSource].
 //
 // If no client calls the source, the server is that of [FromEnvironment].
 func EnvironmentToken() TokenSource {
-	var logins sync.Map // server and settings → *loginSource
+	var logins sync.Map // server and settings → TokenSource
 	return func(ctx context.Context) (Secret, error) {
 		if text := savedtext.Secret(os.Getenv("SIGNET_TOKEN")); text != "" {
 			return checkToken(text)
@@ -100,24 +152,42 @@ func EnvironmentToken() TokenSource {
 		if l.Method == "" && l.Role == "" && !l.hasJWT() {
 			return Secret{}, err
 		}
-		key := fmt.Sprintf("%q", append(serverOf(addresses), l.Method, l.Mount, l.Role, l.JWTFile))
+		settings := []string{l.Method, l.Mount, l.Role, l.JWTFile, l.RoleIDFile, l.SecretIDFile}
+		key := fmt.Sprintf("%q %q", serverOf(addresses), settings)
 		source, found := logins.Load(key)
 		if !found {
-			source, _ = logins.LoadOrStore(key, newLoginSource(loginFromEnvironment))
+			source, _ = logins.LoadOrStore(key, newEnvironmentSource(l))
 		}
-		return source.(*loginSource).token(ctx)
+		return source.(TokenSource)(ctx)
 	}
 }
 
-func loginFromEnvironment(ctx context.Context) (_ *wire.Auth, err error) {
-	c := callerOf(ctx)
-	if c == nil {
-		if c, err = New(FromEnvironment()); err != nil {
+// newEnvironmentSource returns the source for l, which came from the environment.
+func newEnvironmentSource(l LoginSettings) TokenSource {
+	if l.usesAppRole() {
+		return (&appRoleSource{settings: l}).token
+	}
+
+	return newLoginSource(asCaller(func(ctx context.Context, c *Client) (*wire.Auth, error) {
+		return c.Login(ctx, LoginFromEnvironment()) // the program may have put a new JWT in SIGNET_JWT
+	})).token
+}
+
+// asCaller returns a function that calls login with the client that needs a token. If there is none, it uses a client
+// from the environment.
+func asCaller(login func(context.Context, *Client) (*wire.Auth, error)) func(context.Context) (*wire.Auth, error) {
+	return func(ctx context.Context) (*wire.Auth, error) {
+		if c := callerOf(ctx); c != nil {
+			return login(ctx, c)
+		}
+
+		c, err := New(FromEnvironment())
+		if err != nil {
 			return nil, err
 		}
 		defer c.Close()
+		return login(ctx, c)
 	}
-	return c.Login(ctx, LoginFromEnvironment())
 }
 
 func environmentAddresses() []string {

@@ -105,7 +105,9 @@ func TestCertLoginPresentsTheCurrentCertificate(t *testing.T) {
 
 // setEnvironment gives the test an empty home directory, and of Signet's variables only the given ones.
 func setEnvironment(t *testing.T, settings ...string) (home string) {
-	for _, name := range strings.Fields("ADDR TOKEN CACERT CLIENT_CERT CLIENT_KEY ROLE JWT JWT_FILE AUTH_METHOD AUTH_MOUNT") {
+	const names = "ADDR TOKEN CACERT CLIENT_CERT CLIENT_KEY ROLE JWT JWT_FILE AUTH_METHOD AUTH_MOUNT " +
+		"ROLE_ID_FILE SECRET_ID_FILE"
+	for _, name := range strings.Fields(names) {
 		t.Setenv("SIGNET_"+name, "")
 	}
 	home = t.TempDir()
@@ -162,6 +164,9 @@ func TestIncompleteLoginSettings(t *testing.T) {
 		"unset one":           {"SIGNET_JWT=" + someJWT(""), "SIGNET_JWT_FILE=" + file},
 		"the path of a file":  {"SIGNET_JWT=" + file},
 		"client certificate":  {"SIGNET_AUTH_METHOD=cert"},
+		"needs a role ID":     {"SIGNET_AUTH_METHOD=approle", "SIGNET_ROLE=web"},
+		"SIGNET_ROLE_ID_FILE": {"SIGNET_SECRET_ID_FILE=" + file},
+		"jwt or approle":      {"SIGNET_ROLE_ID_FILE=" + file, "SIGNET_JWT_FILE=" + file},
 	} {
 		setEnvironment(t, settings...)
 		c, _ := connect(t, FromEnvironment(), server)

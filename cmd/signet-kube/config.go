@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -22,12 +23,14 @@ through two Unix sockets. KEY is a key's name, or MOUNT/NAME if its mount isn't 
 
 %s
 Environment:
-  SIGNET_ADDR          comma-separated addresses of all Signet nodes
-  SIGNET_CACERT        PEM file with the CA of the nodes' certificates
-  SIGNET_CLIENT_CERT   PEM file with the certificate to log in with, unless you use AppRole
-  SIGNET_CLIENT_KEY    PEM file with that certificate's private key
-  SIGNET_ROLE          role for that login (default: any role that accepts the certificate)
-  SIGNET_AUTH_MOUNT    mount path of the auth method (default: cert or approle)
+  SIGNET_ADDR            comma-separated addresses of all Signet nodes
+  SIGNET_CACERT          PEM file with the CA of the nodes' certificates
+  SIGNET_ROLE_ID_FILE    default for --role-id-file
+  SIGNET_SECRET_ID_FILE  default for --secret-id-file
+  SIGNET_CLIENT_CERT     PEM file with the certificate to log in with, unless you use AppRole
+  SIGNET_CLIENT_KEY      PEM file with that certificate's private key
+  SIGNET_ROLE            role for that login (default: any role that accepts the certificate)
+  SIGNET_AUTH_MOUNT      mount path of the auth method (default: cert or approle)
 
 Exit codes: 0 stopped by a signal, or --check passed; 1 failure; 2 incorrect usage.
 `
@@ -87,8 +90,8 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 		return nil, errors.New("--max-token-lifetime and --public-key-file need --signing-key")
 	case !encrypts && flags.Changed("grace"):
 		return nil, errors.New("--grace needs --encryption-key")
-	case c.secretIDFile != "" && c.roleIDFile == "":
-		return nil, errors.New("--secret-id-file needs --role-id-file")
+	case c.secretIDFile != "" && c.roleIDFile == "" && client.LoginFromEnvironment().RoleIDFile == "":
+		return nil, errors.New("--secret-id-file needs --role-id-file or SIGNET_ROLE_ID_FILE")
 	case c.maxLifetime < 10*time.Minute || c.maxLifetime > 100*365*24*time.Hour:
 		return nil, errors.New("--max-token-lifetime must be from 10m (kube-apiserver's minimum) to 100 years")
 	case c.refresh < time.Second || c.refresh > time.Hour:

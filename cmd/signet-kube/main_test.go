@@ -127,6 +127,23 @@ func TestLoginSettings(t *testing.T) {
 	r.wantExit(1, "chmod", "--check")
 }
 
+func TestAppRoleFilesFromTheEnvironment(t *testing.T) {
+	r := newRig(t)
+	address := r.env[0]
+	const noRoleFlag, noSecretFlag = "--role-id-file=", "--secret-id-file="
+
+	r.env = []string{address, "SIGNET_ROLE_ID_FILE=role-id", "SIGNET_SECRET_ID_FILE=secret-id", "SIGNET_TOKEN=unused"}
+	r.wantExit(0, "signing: ok", "--check", noRoleFlag, noSecretFlag)
+
+	r.env = append(r.env, "SIGNET_AUTH_METHOD=cert")
+	r.wantExit(1, "no credentials", "--check", noRoleFlag, noSecretFlag)
+
+	// Each flag overrides its variable, and a file that can't be read stops the service from starting.
+	r.env = []string{address, "SIGNET_ROLE_ID_FILE=role-id", "SIGNET_SECRET_ID_FILE=missing"}
+	r.wantExit(0, "signing: ok", "--check", noRoleFlag)
+	r.wantExit(1, "SIGNET_SECRET_ID_FILE: no such file", noSecretFlag)
+}
+
 func TestTheLoginIsRepeated(t *testing.T) {
 	r := newRig(t)
 	r.start("--refresh=1h")

@@ -23,7 +23,11 @@ const environmentHelp = `  SIGNET_ADDR         address of the server (default ht
   SIGNET_ROLE         role that each command logs in with if there is no token
   SIGNET_JWT_FILE     file with the JWT for that login, from a CI job or a Pod
   SIGNET_JWT          the JWT itself, as an alternative to SIGNET_JWT_FILE
-  SIGNET_AUTH_METHOD  auth method for that login: jwt (default), kubernetes, or cert
+  SIGNET_ROLE_ID_FILE, SIGNET_SECRET_ID_FILE
+                      files with a role ID and a secret ID, to log in with
+                      AppRole instead
+  SIGNET_AUTH_METHOD  auth method for the login: approle, jwt, kubernetes, or cert
+                      (default: approle with a role ID, and jwt with a JWT)
   SIGNET_AUTH_MOUNT   the method's mount path, without auth/ (default: its name)
   SIGNET_CACERT       PEM file with the CA of the server's certificate
   SIGNET_CLIENT_CERT  PEM file with a client certificate

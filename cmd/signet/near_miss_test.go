@@ -63,7 +63,7 @@ func TestNearMissesOfCommandLines(t *testing.T) {
 		"write auth/jwt/role/ci":                             "see signet auth jwt --help",
 		"auth jwt role write a token_ttl=1":                  "as a flag: --ttl=",
 		"auth oidc config write --oidc-client-secret=canary": "is: --oidc-client-secret-file",
-		"login -method=userpass":                             "signet approle login",
+		"login -method=userpass":                             "oidc, approle, jwt",
 		"token create -orphan":                               "is: --orphan",
 		"token create --policies=a":                          "is: --policy",
 		"key list -output=json":                              "is: --output",

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,9 @@ import (
 func withLoginHint(cmd *cobra.Command, err error) error {
 	if path := cmd.CommandPath(); path == "signet login" || path == "signet approle login" {
 		return err
+	}
+	if hasAppRoleFlags(cmd) {
+		return WithLoginHints(err, client.LoginSettings{Method: "approle"})
 	}
 	return WithLoginHints(err, client.LoginFromEnvironment())
 }
@@ -44,6 +48,11 @@ func WithLoginHints(err error, l client.LoginSettings) error {
 		return WithHints(err, "the server couldn't check your credential, which may still be valid; "+
 			"try again later",
 			"if the problem continues, ask an operator to check auth/"+mount+"/config and the identity provider")
+	case l.Method == "approle":
+		return WithHints(err, "the login at auth/"+mount+" was denied; "+audit,
+			"check the role ID, the secret ID, and the allowed source addresses; "+
+				"a secret ID can expire, and each login consumes one of its uses",
+			"if the role is on another mount, choose it with SIGNET_AUTH_MOUNT, or with --mount of signet login")
 	case l.Method == "oidc":
 		return WithHints(err, "the login at auth/"+mount+" was denied; "+audit)
 	}
@@ -58,6 +67,10 @@ func WithLoginHints(err error, l client.LoginSettings) error {
 // hintsForNoToken explains client.ErrNoToken.
 func hintsForNoToken(err error) []string {
 	hints := append(optionalHint(unreadVariable("TOKEN")), "log in with: signet login")
+	if os.Getenv("SIGNET_ROLE_ID") != "" || os.Getenv("SIGNET_SECRET_ID") != "" {
+		hints = append(hints, "a role ID and a secret ID are read only from files; "+
+			"set SIGNET_ROLE_ID_FILE and SIGNET_SECRET_ID_FILE to their paths")
+	}
 	if strings.Contains(err.Error(), "you are logged in at") {
 		hints = append(hints,
 			"SIGNET_ADDR is "+AddressInUse()+"; to use one login for several nodes, "+

@@ -61,10 +61,17 @@ func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
 // if there is none.
 func ignoredLogin() string {
 	l := client.LoginFromEnvironment()
-	if l.Method != "kubernetes" && l.Method != "cert" && l.JWTFile == "" && l.JWT.IsZero() {
+	var variable string
+	switch {
+	case l.Method == "approle" && l.RoleIDFile != "":
+		variable = "SIGNET_ROLE_ID_FILE"
+	case l.Method == "kubernetes", l.Method == "cert", l.JWTFile != "", !l.JWT.IsZero():
+		variable = "SIGNET_ROLE"
+	default:
 		return ""
 	}
-	const ignored = "SIGNET_ROLE and the other login variables are ignored, because "
+
+	ignored := variable + " and the other login variables are ignored, because "
 	if savedtext.Secret(os.Getenv("SIGNET_TOKEN")) != "" {
 		return ignored + "SIGNET_TOKEN is set; unset it to log in with them"
 	}
@@ -79,11 +86,19 @@ func (c *Env) warnOfIgnoredLogin(cmd *cobra.Command) func() {
 	if slices.Contains([]string{"signet login", "signet logout", "signet auth explain"}, cmd.CommandPath()) { // these never log in by themselves, or read the variables
 		return nil
 	}
+	if hasAppRoleFlags(cmd) {
+		return nil
+	}
 	return sync.OnceFunc(func() {
 		if why := ignoredLogin(); why != "" {
 			c.Note("warning: " + why)
 		}
 	})
+}
+
+// hasAppRoleFlags reports whether a command's flags ask for an AppRole login, whatever the environment describes.
+func hasAppRoleFlags(cmd *cobra.Command) bool {
+	return cmd.Flags().Changed("role-id-file") || cmd.Flags().Changed("secret-id-file")
 }
 
 // Token returns the token of the environment, and logs in if that is how to get one.

@@ -72,7 +72,7 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 		return "Signet has no plugins; transit is enabled with signet mount enable, and auth methods with signet auth enable"
 	case "proxy":
 		return "Signet has no proxy; to log in automatically, set SIGNET_ROLE and SIGNET_JWT_FILE, " +
-			"or for AppRole, run: signet approle login"
+			"or for AppRole, SIGNET_ROLE_ID_FILE and SIGNET_SECRET_ID_FILE"
 	case "path-help":
 		return "Signet has no help for paths; docs/api.md describes every endpoint"
 	case "monitor", "debug", "events":

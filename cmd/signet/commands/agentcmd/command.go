@@ -14,7 +14,6 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/cmd/internal/service"
 	"github.com/signet-kms/signet/cmd/signet/agent"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
@@ -47,6 +46,10 @@ prints the two variables and runs until you stop it.
 For each key, you need the read capability on transit/keys/NAME, and update on
 transit/sign/NAME. For signet-gpg, you also need read on
 transit/keys/NAME/openpgp. If a tool can't sign, the agent prints the reason.
+
+The agent gets its token like any other command, for example by logging in with
+SIGNET_ROLE_ID_FILE and SIGNET_SECRET_ID_FILE. The flags --role-id-file and
+--secret-id-file override those variables, SIGNET_TOKEN, and a stored token.
 
 With --ask, the agent requests approval for each key that has an approval rule,
 and starts the command once all requests are approved. It keeps offering the
@@ -83,8 +86,8 @@ approved key versions, and cancels the requests when the command ends.`,
 			return cli.Usage(cmd, "give a command after --, or only --socket-dir to run as a service")
 		case len(command) > 0 && (flags.Changed("output") || flags.Changed("field")):
 			return cli.Usage(cmd, "--output and --field can't be used with a command, whose output is passed on unchanged")
-		case o.secretIDFile != "" && o.roleIDFile == "":
-			return cli.Usage(cmd, "--secret-id-file needs --role-id-file")
+		case o.secretIDFile != "" && o.appRoleLogin().RoleIDFile == "":
+			return cli.Usage(cmd, "--secret-id-file needs --role-id-file or SIGNET_ROLE_ID_FILE")
 		case o.reason != "" && len(command) == 0:
 			return cli.Usage(cmd, "--ask needs a command after --")
 		case o.signatures.Set && (o.reason == "" || o.signatures.Value == 0):
@@ -118,7 +121,7 @@ approved key versions, and cancels the requests when the command ends.`,
 
 // explain replaces the hints of a denial if the agent has its own login, because they are about another token.
 func (o options) explain(err error) error {
-	if o.roleIDFile != "" && cli.CodeOf(err) == wire.PermissionDenied {
+	if o.hasAppRoleFlags() && cli.CodeOf(err) == wire.PermissionDenied {
 		return cli.WithHints(err, "the agent logs in with the AppRole of --role-id-file; its policies need "+
 			"read on each key's path, and update on its sign path")
 	}
@@ -186,16 +189,27 @@ func parseKeys(values []string) (refs []agent.Ref, err error) {
 func connect(c *cli.Env, o options) (*client.Client, error) {
 	cfg := client.FromEnvironment()
 	cfg.Retry.Attempts = 16 // enough to outlast an election, also if the only address is a load balancer's
-	if o.roleIDFile == "" {
+	if !o.hasAppRoleFlags() {
 		return c.ConnectWith(cfg)
 	}
-	var source client.TokenSource
-	cfg.Token = func(ctx context.Context) (client.Secret, error) { return source(ctx) }
-	cl, err := c.ConnectWith(cfg)
+
+	source, err := o.appRoleLogin().TokenSource()
 	if err != nil {
 		return nil, err
 	}
-	method := cl.AppRoleAt(cmp.Or(client.LoginFromEnvironment().Mount, "approle"))
-	source, err = service.AppRoleSource(method, o.roleIDFile, o.secretIDFile, func(text string) { c.Note("warning: " + text) })
-	return cl, err
+	cfg.Token = source
+	return c.ConnectWith(cfg)
+}
+
+func (o options) hasAppRoleFlags() bool { return o.roleIDFile != "" || o.secretIDFile != "" }
+
+// appRoleLogin returns the login that the flags ask for. The environment supplies what they leave out.
+func (o options) appRoleLogin() client.LoginSettings {
+	env := client.LoginFromEnvironment()
+	return client.LoginSettings{
+		Method:       "approle",
+		Mount:        env.Mount,
+		RoleIDFile:   cmp.Or(o.roleIDFile, env.RoleIDFile),
+		SecretIDFile: cmp.Or(o.secretIDFile, env.SecretIDFile),
+	}
 }

@@ -22,6 +22,7 @@ func newLoginCommand(c *cli.Env) *cobra.Command {
 checks it with the server. With --method, logs in to get a new token:
 
   oidc        in your browser, at your single sign-on provider
+  approle     with a role ID and a secret ID, from two files
   jwt         with another issuer's JWT, from a file, a variable, or stdin
   kubernetes  with a service account's JWT, by default the Pod's
   cert        with SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY
@@ -31,11 +32,13 @@ the addresses that are in SIGNET_ADDR now. A later command uses the token if its
 SIGNET_ADDR includes one of those addresses, and may then send the token to any
 address in its SIGNET_ADDR. Your logins at other servers are kept.
 
-A CI job or a Pod doesn't need this command. Without a token, each command logs
-in with SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in "signet --help".`,
+A CI job or a service doesn't need this command. Without a token, each command
+logs in with SIGNET_ROLE and SIGNET_JWT_FILE, or with SIGNET_ROLE_ID_FILE and
+SIGNET_SECRET_ID_FILE. See the variables in "signet help environment".`,
 		Example: `  signet login < token
   signet login --method oidc
-  signet login --method jwt --role deploy --jwt-file id-token`,
+  signet login --method jwt --role deploy --jwt-file id-token
+  signet login --method approle --role-id-file role-id --secret-id-file secret-id`,
 	}
 	cli.AcceptVaultFlags(cmd, map[string]string{"path": "mount"}, nil)
 	var flags loginFlags
@@ -66,9 +69,18 @@ in with SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in "signet --help".`,
 
 // loginArgs is like cli.SecretFromStdin, and explains Vault's parameters without echoing their values.
 func loginArgs(cmd *cobra.Command, args []string) error {
+	flags := map[string]string{
+		"role":         "role",
+		"name":         "role",
+		"jwt":          "jwt-file",
+		"role_id":      "role-id-file",
+		"secret_id":    "secret-id-file",
+		"port":         "port",
+		"skip_browser": "no-browser",
+	}
 	for _, arg := range args {
 		name, _, ok := strings.Cut(arg, "=")
-		if flag := map[string]string{"role": "role", "name": "role", "jwt": "jwt-file", "port": "port", "skip_browser": "no-browser"}[name]; ok && flag != "" {
+		if flag := flags[name]; ok && flag != "" {
 			return cli.UsageError("too many arguments: "+name+"=…", "use the flag --"+flag)
 		}
 	}
@@ -97,7 +109,7 @@ func loginWithToken(ctx context.Context, c *cli.Env) error {
 		}
 		return cli.WithHints(errBadLogin,
 			"the token may be mistyped, expired, revoked, or from a server other than "+cli.AddressInUse(),
-			"to log in with a role ID and a secret ID, run: signet approle login ROLE_ID",
+			"to log in with a role ID and a secret ID, run: signet login --method approle",
 		)
 	}
 	if err != nil {

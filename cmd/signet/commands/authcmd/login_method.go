@@ -22,13 +22,18 @@ type loginFlags struct {
 
 func (l *loginFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Var(methodFlag{cli.ChoiceFlag{To: &l.Method, Choices: []string{"token", "oidc", "jwt", "kubernetes", "cert"}}}, "method",
-		"`name` of the auth method: token (the default), oidc, jwt, kubernetes, or cert")
+	methods := []string{"token", "oidc", "approle", "jwt", "kubernetes", "cert"}
+	f.Var(methodFlag{cli.ChoiceFlag{To: &l.Method, Choices: methods}}, "method",
+		"`name` of the auth method: token (the default), oidc, approle, jwt, kubernetes, or cert")
 	f.Var(cli.NonEmptyFlag{To: &l.Role}, "role", "`name` of the role (default: SIGNET_ROLE, or the mount's default)")
 	f.Var(cli.NonEmptyFlag{To: &l.Mount}, "mount",
 		"mount `path` of the auth method, without auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
 	f.Var(cli.NonEmptyFlag{To: &l.JWTFile}, "jwt-file",
 		"read the JWT from this `file`, or - for stdin (default: SIGNET_JWT_FILE or SIGNET_JWT)")
+	f.Var(cli.NonEmptyFlag{To: &l.RoleIDFile}, "role-id-file",
+		"read the AppRole role ID from this `file` (default: SIGNET_ROLE_ID_FILE)")
+	f.Var(cli.NonEmptyFlag{To: &l.SecretIDFile}, "secret-id-file",
+		"read the AppRole secret ID from this `file` (default: SIGNET_SECRET_ID_FILE)")
 	f.BoolVar(&l.noStore, "no-store", false, "print the new token instead of storing it")
 	l.browser.addFlags(cmd)
 }
@@ -38,8 +43,7 @@ type methodFlag struct{ cli.ChoiceFlag }
 
 func (f methodFlag) Set(text string) error {
 	if err := f.ChoiceFlag.Set(text); err != nil {
-		return errors.New(err.Error() + "; for AppRole, use signet approle login, and to choose a mount path, " +
-			"use --mount")
+		return errors.New(err.Error() + "; to choose a mount path, use --mount")
 	}
 	return nil
 }
@@ -49,12 +53,22 @@ func (l *loginFlags) resolve(cmd *cobra.Command, args []string) error {
 	if l.Method == "" && l.JWTFile != "" {
 		l.Method = "jwt"
 	}
+	if l.Method == "" && cmp.Or(l.RoleIDFile, l.SecretIDFile) != "" {
+		l.Method = "approle"
+	}
 	l.Method = cmp.Or(l.Method, "token")
-	common := []string{"role", "mount", "no-store"}
+	common := []string{"mount", "no-store"}
 	takes := map[string][]string{
-		"jwt": {"jwt-file", cli.WrapFlag}, "kubernetes": {"jwt-file", cli.WrapFlag}, "cert": {cli.WrapFlag}, "oidc": {"port", "no-browser", "timeout"},
+		"approle":    {"role-id-file", "secret-id-file", cli.WrapFlag},
+		"jwt":        {"role", "jwt-file", cli.WrapFlag},
+		"kubernetes": {"role", "jwt-file", cli.WrapFlag},
+		"cert":       {"role", cli.WrapFlag},
+		"oidc":       {"role", "port", "no-browser", "timeout"},
 	}[l.Method]
-	for _, name := range slices.Concat(common, []string{"jwt-file", cli.WrapFlag, "port", "no-browser", "timeout"}) {
+	for _, name := range []string{
+		"role", "mount", "no-store", "jwt-file", "role-id-file", "secret-id-file", cli.WrapFlag,
+		"port", "no-browser", "timeout",
+	} {
 		switch {
 		case !cmd.Flags().Changed(name):
 		case l.Method == "token":
@@ -74,6 +88,25 @@ func (l *loginFlags) resolve(cmd *cobra.Command, args []string) error {
 		if l.JWTFile == "" && slices.Contains(takes, "jwt-file") {
 			l.JWTFile, l.JWT = env.JWTFile, env.JWT
 		}
+	}
+	if l.Method == "approle" {
+		return l.resolveAppRole(cmd)
+	}
+	return nil
+}
+
+// resolveAppRole takes the files that the flags leave out from the environment.
+func (l *loginFlags) resolveAppRole(cmd *cobra.Command) error {
+	if l.RoleIDFile == "-" || l.SecretIDFile == "-" {
+		return cli.UsageError("--role-id-file and --secret-id-file can't read from stdin",
+			"to type or pipe in a secret ID, run: signet approle login ROLE_ID")
+	}
+
+	env := client.LoginFromEnvironment()
+	l.RoleIDFile = cmp.Or(l.RoleIDFile, env.RoleIDFile)
+	l.SecretIDFile = cmp.Or(l.SecretIDFile, env.SecretIDFile)
+	if l.RoleIDFile == "" {
+		return cli.Usage(cmd, "the method approle needs --role-id-file or SIGNET_ROLE_ID_FILE")
 	}
 	return nil
 }
