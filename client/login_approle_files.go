@@ -144,10 +144,14 @@ func (f idFile) parse(raw []byte) (Secret, error) {
 	case !f.secret && has(secretIDPrefix):
 		return Secret{}, fmt.Errorf("%s contains a secret_id instead of the role_id; "+
 			"check whether the two files are swapped", f.path)
-	case len(ids) != 1:
-		return Secret{}, fmt.Errorf("%s must contain one %s, and nothing else", f.path, f.field)
+	case len(ids) == 1:
+		return wire.SecretOf(ids[0]), nil
 	}
-	return wire.SecretOf(ids[0]), nil
+
+	if problem := savedtext.DescribeJSONError([]byte(text)); problem != "" && text[0] == '{' {
+		return Secret{}, fmt.Errorf("%s must contain one %s, but its JSON is invalid: %s", f.path, f.field, problem)
+	}
+	return Secret{}, fmt.Errorf("%s must contain one %s, and nothing else", f.path, f.field)
 }
 
 // idsIn returns the values in text that could be the ID. The text may be the whole output of the command or API call

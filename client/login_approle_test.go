@@ -135,6 +135,7 @@ func TestUnusableAppRoleFiles(t *testing.T) {
 		{"empty secret ID", someRoleID, "\r\n", "secret-id must contain one secret_id, but it is empty"},
 		{"two secret IDs", someRoleID, someSecretID + "\n" + someSecretID, "one secret_id, and nothing else"},
 		{"other JSON", someRoleID, `{"errors":["canary"]}`, "one secret_id, and nothing else"},
+		{"damaged JSON", someRoleID, `{"secret_id": "canary",}`, "its JSON is invalid"},
 		{"null from jq", someRoleID, "null\n", "one secret_id, and nothing else"},
 		{"binary", someRoleID, "a\x00\x00canary", "binary"},
 		{"oversized", someRoleID, someSecretID + strings.Repeat("\n", maxIDFile), "longer than 16 KiB"},
