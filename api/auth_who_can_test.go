@@ -23,10 +23,10 @@ type accessRequest struct{ operation, method, path string }
 // accessRequests returns a request for each route that names a key or an issuer. A new route counts as
 // "manage", so the lookup must cover it unless it is listed here.
 func accessRequests(object wire.AccessRequest) (all []accessRequest) {
-	unchecked := regexp.MustCompile(`^transit/(keys/(create|import)$|approvals/|approval-rule/(read|recover))|` +
+	unchecked := regexp.MustCompile(`^transit/(keys/(create|import)$|jwks$|approvals/|approval-rule/(read|recover))|` +
 		`^jwt/(foreign/|clients/(list|read)|versions/read|grants|profiles/list|rotation/read)`)
 	operations := map[string]string{
-		"export": "read", "read-openpgp": "read", "replace": "grant",
+		"export": "read", "read-openpgp": "read", "jwks": "read", "replace": "grant",
 		"authorize": "verify", "introspect": "verify", "status": "verify", "revocation": "revoke",
 	}
 	for _, name := range strings.Fields("sign verify encrypt decrypt rewrap datakey hmac csr read grant revoke") {
@@ -39,7 +39,8 @@ func accessRequests(object wire.AccessRequest) (all []accessRequest) {
 		prefix, variable = "jwt/", "{issuer}"
 	}
 	for _, r := range resttest.Routes("/v1/" + prefix) {
-		hasNoPublicKey := r.Operation == "transit/export" && object.Key == "box"
+		readsPublicKey := r.Operation == "transit/export" || r.Operation == "transit/keys/jwks"
+		hasNoPublicKey := readsPublicKey && object.Key == "box"
 		isNotOutbound := r.Operation == "jwt/versions/write" && object.Issuer == "acme"
 		neverWorks := strings.Contains(r.Path, "/backup/") || hasNoPublicKey || isNotOutbound
 		namesObject := strings.Contains(r.Path, variable) || r.Path == "{mount}/restore"

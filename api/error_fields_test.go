@@ -37,7 +37,9 @@ var invalidValues = fields{
 }
 
 // neverInvalidAlone lists the other fields. They are ignored, or are wrong only together with something else.
-var neverInvalidAlone = []string{"convergent_encryption", "hmac", "partial_failure_response_code", "prehashed", "type"}
+var neverInvalidAlone = []string{
+	"alg", "claims", "convergent_encryption", "header", "hmac", "partial_failure_response_code", "prehashed", "type",
+}
 
 func TestTransitErrorsNameTheirField(t *testing.T) {
 	t.Parallel()

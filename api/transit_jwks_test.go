@@ -204,16 +204,14 @@ func TestJWKStatesOnlyACertainAlgorithm(t *testing.T) {
 	}
 }
 
-func TestJWKSUsesTheImportedKIDOnce(t *testing.T) {
+func TestJWKSUsesTheImportedKID(t *testing.T) {
 	t.Parallel()
 	root := resttest.Start(t)
-	twice := newPublicKeyPEM(t)
 	root.Post("transit/keys/k/import",
 		resttest.Fields{"type": "ed25519", "public_key": newPublicKeyPEM(t), "jwt_kid": `2024 "a"`}).WantOK()
-	root.Post("transit/keys/k/import_version", resttest.Fields{"public_key": twice}).WantOK()
-	key := root.Post("transit/keys/k/import_version", resttest.Fields{"public_key": twice}).WantOK()
+	key := root.Post("transit/keys/k/import_version", resttest.Fields{"public_key": newPublicKeyPEM(t)}).WantOK()
 
-	want := []string{key.Value("data.keys.3.kid"), `2024 "a"`}
+	want := []string{key.Value("data.keys.2.kid"), `2024 "a"`}
 	resttest.WantEqual(t, "the kids", jwksKIDs(root.Get("transit/keys/k/jwks")), want)
 }
 

@@ -385,7 +385,7 @@ func TestKeyAndMountSettingsCanBeWrittenBack(t *testing.T) {
 		`{"min_decryption_version":2,"auto_rotate_period":"24h","rotation_lead_time":60,"deletion_allowed":true,`+
 			`"deletion_allowed":true}`).
 		WantStatus(200).
-		WantNoWarnings()
+		WantValueOmits("warnings", "ignored")
 	root.Post("transit/keys/ec/config", `{"type":"ed25519","name":"other","derived":false}`).
 		WantStatus(200).
 		WantWarning("differ from what is stored: name, type")

@@ -94,7 +94,8 @@ func jwksCandidates(c *node.Call, k *keystate.Key) KeyInfo {
 	return withSigningVersion(c.View.State, newest)
 }
 
-// encodeJWKS lists the versions from the newest to the oldest. A key that was imported twice appears once.
+// encodeJWKS lists the versions from the newest to the oldest. A key backup from Vault can have one key in
+// two versions, but many verifiers reject a repeated kid.
 func encodeJWKS(versions []*keystate.KeyVersion, alg jose.Alg) ([]byte, error) {
 	var keys [][]byte
 	listed := map[string]bool{}
@@ -133,7 +134,7 @@ func warnOfJWKSSettings(c *node.Call, before, k *keystate.Key) {
 			"rotation; set rotation_lead_time (--rotation-lead-time) to more than the time that they cache it")
 	}
 	if (published || scheduled) && k.AutoRotate != 0 {
-		c.Warn("every rotation adds a version to the key's JWKS; if the key signs JWTs, then " + shrinkAdvice(k))
+		c.Warn("if the key signs JWTs, every rotation adds a version to its JWKS; " + shrinkAdvice(k))
 	}
 }
 
