@@ -113,6 +113,9 @@ func TestJWKSFollowsThePolicyForReadingTheKey(t *testing.T) {
 	denied.Get("team/eu/keys/missing/jwks").WantError(404, wire.NotFound, "")
 
 	root.Anonymous().Get("team/eu/keys/k/jwks").WantError(403, wire.InvalidToken, "")
+
+	root.Post("sys/policies/check", resttest.Fields{"policy": `path "team/eu/keys/k/jwks" { capabilities = ["read"] }`}).
+		WantWarning("remove /jwks")
 }
 
 func TestJWKSIsWithheldIfAVersionIsCompromisedMeanwhile(t *testing.T) {
@@ -264,10 +267,16 @@ func TestOwnerIsToldHowToShrinkTheJWKS(t *testing.T) {
 	for range 9 {
 		root.Post("transit/keys/k/rotate", nil).WantNoWarnings()
 	}
-	root.Post("transit/keys/k/rotate", nil).WantWarning("has 11 versions")
+	root.Post("transit/keys/k/rotate", nil).WantWarning("more than 10 versions")
 	root.Get("transit/keys/k").WantWarning(advice)
 
-	root.Post("transit/keys/k/config", `{"min_decryption_version":2}`).WantNoWarnings()
+	root.Post("transit/keys/k/config", `{"public_jwks":false}`).WantNoWarnings()
+	root.Get("transit/keys/k/jwks").WantHeaderContains(wire.HeaderWarning, advice)
+	root.Post("transit/keys/k/config", `{"min_decryption_version":2}`).WantOK()
+	root.Get("transit/keys/k/jwks").WantNoHeader(wire.HeaderWarning)
+
+	root.Post("sys/mounts/other", `{"type":"transit"}`).WantOK()
+	root.Post("other/keys/k", `{"type":"ed25519","auto_rotate_period":"30d"}`).WantWarning("--mount other")
 }
 
 func TestJWKSIsBoundedButAlwaysHasTheSigningVersion(t *testing.T) {
@@ -318,6 +327,12 @@ func TestDestroyedVersionOfAnIssuerCanBeMarkedAsCompromised(t *testing.T) {
 	canceled := jwksKIDs(root.Get("/issuers/acme/jwks.json"))[1]
 	root.Post("jwt/rotation/acme/cancel", nil).WantOK()
 
+	root.Post("jwt/issuers/acme", `{"rotation":{"period":"90d"}}`).WantOK()
+	schedule := root.Get("jwt/rotation/acme").WantOK().Value("data.next_rotation")
+	if schedule == "" {
+		t.Fatal("no rotation is scheduled")
+	}
+
 	root.Post("jwt/compromise/acme", resttest.Fields{"kid": canceled, "dry_run": true}).WantOK()
 	root.Post("jwt/compromise/acme", resttest.Fields{"kid": canceled}).
 		WantOK().
@@ -325,6 +340,7 @@ func TestDestroyedVersionOfAnIssuerCanBeMarkedAsCompromised(t *testing.T) {
 		WantValue("data.next_kid", signing[0])
 	root.Post("jwt/compromise/acme", resttest.Fields{"kid": canceled}).WantValue("code", string(wire.BadTransition))
 
+	root.Get("jwt/rotation/acme").WantValue("data.next_rotation", schedule)
 	root.Get("transit/keys/acme").WantValue("data.version_info.2.compromised", "true")
 	resttest.WantEqual(t, "the JWKS", jwksKIDs(root.Get("/issuers/acme/jwks.json")), signing)
 }

@@ -138,7 +138,7 @@ func TestSignJWTRejectsInvalidRequests(t *testing.T) {
 	withOption := func(option string) string { return `"alg":"EdDSA","claims":{},` + option }
 	for _, test := range []struct{ body, field, words string }{
 		{`"claims":{}`, "alg", "EdDSA, Ed25519"},
-		{`"claims":{},"algorithm":"EdDSA"`, "alg", "not in algorithm"},
+		{`"claims":{},"algorithm":"EdDSA"`, "alg", "don't send it in algorithm"},
 		{`"claims":{},"alg":"none"`, "alg", "use one of"},
 		{`"claims":{},"alg":"HS256"`, "alg", "use one of"},
 		{`"claims":{},"alg":"eddsa"`, "alg", "calls that EdDSA"},
@@ -215,9 +215,13 @@ func TestInputWinsOverClaims(t *testing.T) {
 		`{"input":"YQ==","claims":{}}`,
 		`{"input":"YQ==","alg":"ES256"}`,
 		`{"batch_input":[{"input":"YQ==","claims":{}}]}`,
+		`{"batch_input":[{"claims":{}},{"input":"YQ=="}]}`,
 	} {
 		root.Post("transit/sign/k", body).WantOK().WantWarning("to get a JWT").WantBodyOmits(`"token"`)
 	}
+
+	root.Post("transit/sign/k", `{"input":"","claims":{}}`).WantOK().WantBodyContains(`"token"`)
+	root.Post("transit/sign/k", `{"alg":"ES256"}`).WantError(400, wire.BadRequest, "input").WantMessage("claims")
 }
 
 func TestJWTBatch(t *testing.T) {
@@ -229,13 +233,13 @@ func TestJWTBatch(t *testing.T) {
 	signed := root.Post("transit/sign/k", `{"header":{"typ":"at+jwt"},"batch_input":[
 		{"claims":{"n":0},"reference":"first"},
 		{"claims":{"n":1},"header":{},"key_version":1},
-		{"input":"YQ=="},
+		{"reference":"empty"},
 		{"claims":{},"header":{"kid":"x"}}]}`).
 		WantOK().
 		WantValue("data.batch_results.0.reference", "first").
 		WantValue("data.batch_results.0.key_version", "2").
 		WantValue("data.batch_results.1.key_version", "1").
-		WantValueContains("data.batch_results.2.error", "can't mix").
+		WantValueContains("data.batch_results.2.error", "needs its own").
 		WantValue("data.batch_results.3.code", string(wire.BadRequest)).
 		WantValue("data.batch_results.3.token", "")
 

@@ -119,7 +119,11 @@ func (c *Client) exchangeWith(ctx context.Context, cl call, token Secret) (_ *re
 		uncertain = carryUncertainty(err, uncertain)
 		lastErr = lastServerError(lastErr, err)
 		wait, again := route.next(err, got)
-		if !again || !fitsDeadline(ctx, wait) || c.sleep(ctx, wait) != nil {
+		if !again {
+			return nil, bestError(lastErr, err, uncertain)
+		}
+		if !fitsDeadline(ctx, wait) || c.sleep(ctx, wait) != nil {
+			noteOutOfTime(ctx)
 			return nil, bestError(lastErr, err, uncertain)
 		}
 	}

@@ -137,10 +137,10 @@ func TestUnusableAppRoleFiles(t *testing.T) {
 		{"other JSON", someRoleID, `{"errors":["canary"]}`, "one secret_id, and nothing else"},
 		{"damaged JSON", someRoleID, `{"secret_id": "canary",}`, "its JSON is invalid"},
 		{"null from jq", someRoleID, "null\n", "one secret_id, and nothing else"},
-		{"binary", someRoleID, "a\x00\x00canary", "binary"},
+		{"binary", someRoleID, "a\x00\x00canary", "binary data"},
 		{"oversized", someRoleID, someSecretID + strings.Repeat("\n", maxIDFile), "longer than 16 KiB"},
-		{"swapped", someSecretID, someRoleID, "swapped"},
-		{"swapped table", table, someRoleID, "swapped"},
+		{"swapped", someSecretID, someRoleID, "files are swapped"},
+		{"swapped table", table, someRoleID, "files are swapped"},
 		{"wrapped", someRoleID, "sgw.canary", "signet unwrap --field secret_id"},
 		{"wrapped table", someRoleID, "wrapping token  sgw.canary\nttl  2m\n", "signet unwrap"},
 	} {

@@ -43,6 +43,16 @@ type loginAttempt struct {
 	err   error
 }
 
+// outOfTimeKey is the context key of a login's *atomic.Bool, which noteOutOfTime sets.
+type outOfTimeKey struct{}
+
+// noteOutOfTime tells a login that its call would have been retried if its caller had more time.
+func noteOutOfTime(ctx context.Context) {
+	if outOfTime, ok := ctx.Value(outOfTimeKey{}).(*atomic.Bool); ok {
+		outOfTime.Store(true)
+	}
+}
+
 // loginToken is the immutable result of a login.
 type loginToken struct {
 	token            Secret
@@ -126,9 +136,10 @@ func (s *loginSource) login(ctx context.Context, attempt *loginAttempt) (*loginT
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
 		defer cancel()
 	}
-	auth, err := s.issue(ctx)
+	var outOfTime atomic.Bool
+	auth, err := s.issue(context.WithValue(ctx, outOfTimeKey{}, &outOfTime))
 	if err != nil {
-		callerGaveUp := !fitsDeadline(ctx, 0)
+		callerGaveUp := outOfTime.Load() || !fitsDeadline(ctx, 0)
 		if !callerGaveUp {
 			attempt.err = err
 		}

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -94,6 +96,38 @@ func TestWaitingCallersReplaceAnAbandonedLogin(t *testing.T) {
 			wantResults(t, nil, second, third)
 			s.wantCount(t, 2)
 		})
+	}
+}
+
+// A call stops before its deadline if the next retry wouldn't fit. Another caller may have time for that retry.
+func TestLoginWithoutTimeForARetryIsNotShared(t *testing.T) {
+	t.Parallel()
+	unavailable := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"errors":["no leader"],"code":"no_leader"}`, http.StatusServiceUnavailable)
+	}))
+	defer unavailable.Close()
+
+	for attempts, wantShared := range map[int]bool{1: true, 2: false} {
+		retry := Retry{Attempts: attempts, MinWait: 10 * time.Hour, MaxWait: 10 * time.Hour}
+		c, err := New(Config{Addresses: []string{unavailable.URL}, Retry: retry})
+		if err != nil {
+			t.Fatal(err)
+		}
+		source := newLoginSource(func(ctx context.Context) (*wire.Auth, error) {
+			return c.AppRole().Login(ctx, "role", wire.SecretOf("secret"))
+		})
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		var attempt loginAttempt
+		_, err = source.login(ctx, &attempt)
+		cancel()
+
+		if !errors.Is(err, ErrUnavailable) {
+			t.Fatalf("the login returned %v, want ErrUnavailable", err)
+		}
+		if shared := attempt.err != nil; shared != wantShared {
+			t.Errorf("with %d attempts, shared is %v, want %v", attempts, shared, wantShared)
+		}
 	}
 }
 

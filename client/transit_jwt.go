@@ -78,6 +78,9 @@ func (t Transit) JWKS(ctx context.Context, key, alg string) ([]byte, error) {
 		cl.query = url.Values{"alg": {alg}}
 	}
 	got, err := t.c.send(ctx, cl)
+	if hasCode(err, wire.UnsupportedPath) {
+		return nil, fmt.Errorf("a key's JWKS needs a transit mount, and Signet 0.8.0 or later: %w", err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package gojose_test
 import (
 	"log"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/signettest"
@@ -30,7 +31,7 @@ func newKeySet(t *testing.T) (keys *client.KeySet, compromise func()) {
 	_, err := transit.CreateKey(t.Context(), "tokens", wire.KeyCreateRequest{Type: wire.KeyRSA2048})
 	check(t, err)
 
-	keys, err = transit.KeySet(t.Context(), "tokens", "PS256", client.KeySetOptions{})
+	keys, err = transit.KeySet(t.Context(), "tokens", "PS256", client.KeySetOptions{RefreshInterval: time.Hour})
 	check(t, err)
 	t.Cleanup(keys.Close)
 

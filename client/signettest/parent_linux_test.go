@@ -1,10 +1,13 @@
 package signettest_test
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -64,9 +67,14 @@ func TestNodeStopsWithTheTestProcess(t *testing.T) {
 		t.Fatalf("%v: %s", err, output)
 	}
 
-	poll.Eventually(t, "the node has stopped and deleted its data", func() bool {
-		left, err := os.ReadDir(temporary)
+	// Linux can signal the node once for each of its parent's threads, so the node may not get to delete its data.
+	inheritedDirectory := func(path string) bool {
+		environment, _ := os.ReadFile(path) // the process may have ended
+		return bytes.Contains(environment, []byte("TMPDIR="+temporary+"\x00"))
+	}
+	poll.Eventually(t, "the node has stopped", func() bool {
+		processes, err := filepath.Glob("/proc/[0-9]*/environ")
 		check(t, err)
-		return len(left) == 0
+		return !slices.ContainsFunc(processes, inheritedDirectory)
 	})
 }

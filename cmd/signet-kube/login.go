@@ -24,7 +24,7 @@ func connect(c *config, log hclog.Logger) (*client.Client, error) {
 	var warned sync.Map // a warning would otherwise come with every token
 	settings.Warn = func(warning string) {
 		if _, seen := warned.LoadOrStore(warning, nil); !seen {
-			log.Warn("Signet warns: " + warning)
+			log.Warn(warning)
 		}
 	}
 	// Retry for as long as kube-apiserver waits, also if the one address is a load balancer's.

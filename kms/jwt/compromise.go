@@ -123,10 +123,14 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("state", string(v.State))
-	if !v.State.MayBecome(keystate.Compromised) && !v.MayReportLeak() {
-		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is already %s", v.Number, name, v.State)
+	switch {
+	case v.State.MayBecome(keystate.Compromised), v.MayReportLeak():
+		return iv, v, nil
+	case v.IsLost():
+		return nil, nil, errs.Errorf(errs.BadTransition,
+			"version %d of the issuer %s was lost in disaster recovery; destroy it first", v.Number, name)
 	}
-	return iv, v, nil
+	return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is already compromised", v.Number, name)
 }
 
 // warnOfCompromise says what is left to do when v is marked compromised.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -119,7 +120,8 @@ func (s *State) NextRotation(i *issuerstate.Issuer) (publish, activate int64) {
 	}
 	since := max(signer.Activated, signer.Created)
 	if latest := s.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.Number > signer.Number {
-		since = max(since, latest.Destroyed, latest.Compromised)
+		// A leak that is reported after the version's destruction must not postpone the next rotation.
+		since = max(since, cmp.Or(latest.Destroyed, latest.Compromised))
 	}
 	lead := stored.Nanos(max(i.Lead, 2*i.MaxAge))
 	publish = since + max(0, stored.Nanos(i.Period)-lead)

@@ -201,6 +201,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		return KeyInfo{}, err
 	}
 	WarnOfLostName(c, mount, ref.Name)
+	warnOfNewKeysJWKS(c, result)
 	WarnIfShared(c, mount, ref.Name)
 	return describeAfterWrite(c, ref, result)
 }

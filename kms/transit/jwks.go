@@ -16,7 +16,7 @@ import (
 const (
 	// maxJWKSAge is the longest time for which verifiers may cache a JWKS, in seconds. It is an issuer's default.
 	maxJWKSAge = 300
-	// manyJWKs is the number of versions in a public JWKS above which the key's owner gets a warning.
+	// manyJWKs is the number of versions in a JWKS above which the key's owner gets a warning.
 	manyJWKs = 10
 )
 
@@ -39,6 +39,7 @@ func (s *Service) ReadJWKS(c *node.Call, ref KeyRef, alg string) (jwks []byte, e
 			return err
 		}
 
+		warnOfLargeJWKS(c, k)
 		document, err := s.jwks(c, k, jose.Alg(alg))
 		jwks = document.Body
 		return err
@@ -116,14 +117,14 @@ func encodeJWKS(versions []*keystate.KeyVersion, alg jose.Alg) ([]byte, error) {
 }
 
 // shrinkAdvice says how to remove old versions from a key's JWKS.
-func shrinkAdvice(k *keystate.Key) string {
+func shrinkAdvice(c *node.Call, k *keystate.Key) string {
 	return "once a version's tokens have expired, remove it by raising min_decryption_version " +
-		"('signet key config " + k.Name + " --min-decryption-version N')"
+		"('signet key config " + k.Name + " --min-decryption-version N" + mountFlag(c, k) + "')"
 }
 
 // warnOfJWKSSettings tells the owner who has just turned on the public JWKS or scheduled rotation what else to set.
 func warnOfJWKSSettings(c *node.Call, before, k *keystate.Key) {
-	if checkSignsJWTs(k) != nil {
+	if !signsJWTs(k) {
 		return
 	}
 
@@ -134,14 +135,21 @@ func warnOfJWKSSettings(c *node.Call, before, k *keystate.Key) {
 			"rotation; set rotation_lead_time (--rotation-lead-time) to more than the time that they cache it")
 	}
 	if (published || scheduled) && k.AutoRotate != 0 {
-		c.Warn("if the key signs JWTs, every rotation adds a version to its JWKS; " + shrinkAdvice(k))
+		c.Warn("if the key signs JWTs, every rotation adds a version to its JWKS; " + shrinkAdvice(c, k))
 	}
 }
 
-// largeJWKSWarning returns a warning if k's public JWKS has more versions than verifiers usually need, or else "".
-func largeJWKSWarning(c *node.Call, k *keystate.Key) string {
-	if !k.PublicJWKS {
-		return ""
+// warnOfNewKeysJWKS is warnOfJWKSSettings for the result of a command that creates a key.
+func warnOfNewKeysJWKS(c *node.Call, result any) {
+	if created, ok := result.(*keystate.Key); ok {
+		warnOfJWKSSettings(c, &keystate.Key{}, created)
+	}
+}
+
+// hasLargeJWKS reports whether k's JWKS has more versions than verifiers usually need.
+func hasLargeJWKS(c *node.Call, k *keystate.Key) bool {
+	if !signsJWTs(k) {
+		return false
 	}
 
 	published := 0
@@ -150,16 +158,20 @@ func largeJWKSWarning(c *node.Call, k *keystate.Key) string {
 			published++
 		}
 	}
-	if published <= manyJWKs {
-		return ""
-	}
-	return fmt.Sprintf("the public JWKS of the key %s has %d versions, and never lists more than the newest %d; %s",
-		k.Name, published, MaxVersions, shrinkAdvice(k))
+	return published > manyJWKs
 }
 
-// warnOfLargeJWKS adds the largeJWKSWarning, if there is one, to the response.
 func warnOfLargeJWKS(c *node.Call, k *keystate.Key) {
-	if warning := largeJWKSWarning(c, k); warning != "" {
-		c.Warn(warning)
+	if hasLargeJWKS(c, k) {
+		c.Warnf("the JWKS of the key %s has more than %d versions, and omits any that are older than the newest %d; %s",
+			k.Name, manyJWKs, MaxVersions, shrinkAdvice(c, k))
+	}
+}
+
+// warnOfLargePublicJWKS warns anyone who reads or changes the key, but only if its JWKS is certainly in use. A key that
+// signs releases must keep its old versions.
+func warnOfLargePublicJWKS(c *node.Call, k *keystate.Key) {
+	if k.PublicJWKS {
+		warnOfLargeJWKS(c, k)
 	}
 }

@@ -76,9 +76,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		}
 		WarnOfLostName(c, mount, ref.Name)
 	}
-	if created, ok := result.(*keystate.Key); ok {
-		warnOfJWKSSettings(c, &keystate.Key{}, created)
-	}
+	warnOfNewKeysJWKS(c, result)
 	return describeAfterWrite(c, ref, result)
 }
 

@@ -160,7 +160,7 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		out.withVersionInfo = true
 		out.plain = r.Plain
 		out.onlyPublished = r.InUse
-		warnOfLargeJWKS(c, k)
+		warnOfLargePublicJWKS(c, k)
 		warnOfContext(c, k, r.Context)
 		warnIgnored(c, k.Derived && !k.Type.Asymmetric() && len(r.Context.Bytes) > 0, "context", "a symmetric key has no public key to derive")
 		warnIgnored(c, r.Only != 0 && !export && (r.After != nil || r.Limit != 0), "after and limit",
@@ -254,7 +254,7 @@ func describeAfterWrite(c *node.Call, ref KeyRef, result any) (KeyInfo, error) {
 	}
 	out := describeKey(c.View.State, k, VersionRange{})
 	warnOmitted(c, out, k.MinAvailable)
-	warnOfLargeJWKS(c, k)
+	warnOfLargePublicJWKS(c, k)
 	return out, nil
 }
 

@@ -131,7 +131,8 @@ func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *keystate
 		return
 	}
 
-	if rotated := c.View.Key(k.Mount, k.Name); rotated != nil && largeJWKSWarning(c, rotated) != "" {
-		s.log.Warn("public JWKS keeps growing", "mount", mount, "key", k.Name, "advice", shrinkAdvice(k))
+	if rotated := c.View.Key(k.Mount, k.Name); rotated != nil && hasLargeJWKS(c, rotated) {
+		s.log.Warn("key has many published versions", "mount", mount, "key", k.Name,
+			"advice", "if the key signs JWTs, shrink its JWKS: "+shrinkAdvice(c, k))
 	}
 }

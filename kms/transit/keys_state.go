@@ -115,6 +115,10 @@ func warnOfNewState(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, to ke
 	}
 
 	WarnOfCopies(c, v)
+	if v.State == keystate.Destroyed && v.Imported && materialID(v) == "" {
+		c.Warn("Signet keeps nothing by which to recognize a destroyed symmetric key, so check yourself whether " +
+			"other imports of it are in use")
+	}
 	next := c.View.VersionOf(k, k.SignerNumber())
 	if next != nil && next.Number > v.Number && next.Activated == v.Compromised {
 		c.Warnf("version %d was pending and is now in use; if it has leaked too, mark it as compromised and add a "+

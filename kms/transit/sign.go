@@ -118,6 +118,9 @@ func (s *signer) prepare(r *keyRequest) error {
 func (s *signer) process(r *keyRequest, it *Item) (Result, auditedValues, error) {
 	var audited auditedValues
 	input, err := it.checkedInput("input", "sign")
+	if err != nil && !it.Input.Set {
+		err = fmt.Errorf("%w; for a JWT, send only 'claims'", err)
+	}
 	if err != nil {
 		return Result{}, audited, err
 	}

@@ -42,11 +42,16 @@ func (s *jwtSigner) prepare(r *keyRequest) error {
 		return err
 	}
 
+	misplacedAlg := jose.Alg(s.requested.Hash).Known() || jose.Alg(s.requested.Padding).Known()
+	if misplacedAlg {
+		return errs.Invalid("alg", "is the field for a JWT's algorithm; don't send it in algorithm, hash_algorithm, "+
+			"or signature_algorithm")
+	}
 	if s.alg == "" {
 		s.alg = onlyAlg(r.key.Type)
 	}
 	if err := checkAlg(r.key, s.alg); err != nil {
-		return s.requested.explainMissingAlg(s.alg, err)
+		return err
 	}
 
 	s.options = keyring.JOSEOptions(s.alg)
@@ -99,7 +104,7 @@ func (s *jwtSigner) process(r *keyRequest, it *Item) (Result, auditedValues, err
 func (it *Item) checkedJWT() (claims []byte, fields jose.HeaderFields, err error) {
 	claims = objectIn(it.Claims)
 	if claims == nil {
-		return nil, fields, errs.Invalid("claims", "is missing; a batch can't mix claims with other input")
+		return nil, fields, errs.Invalid("claims", "is missing; each item of a batch of JWTs needs its own")
 	}
 	if len(claims) > maxJWTClaims {
 		return nil, fields, errs.Invalid("claims", "must be at most %d KiB", maxJWTClaims>>10)
@@ -134,7 +139,10 @@ func objectIn(value []byte) []byte {
 // jwtKID returns the kid by which JWTs and the JWKS refer to a transit key's version.
 func jwtKID(v *keystate.KeyVersion) string { return cmp.Or(v.JWTKID, v.KID) }
 
-// checkSignsJWTs rejects the keys that have no public key with which anyone could verify a JWT.
+// signsJWTs reports whether k has a public key with which anyone could verify a JWT.
+func signsJWTs(k *keystate.Key) bool { return k.Type.Signs() && !k.Derived }
+
+// checkSignsJWTs explains why a key can't sign JWTs.
 func checkSignsJWTs(k *keystate.Key) error {
 	switch {
 	case !k.Type.Signs():
@@ -175,15 +183,6 @@ func checkAlg(k *keystate.Key, alg jose.Alg) error {
 	}
 	return errs.Invalid("alg", "can't be %s for the key %s, whose type is %s; %s",
 		stateerr.Quote(string(alg)), k.Name, k.Type, algname.Advice(string(alg), names))
-}
-
-// explainMissingAlg adds to an error about alg if the caller put the algorithm into a field with a similar name.
-func (o *SignOptions) explainMissingAlg(alg jose.Alg, err error) error {
-	misplaced := jose.Alg(o.Hash).Known() || jose.Alg(o.Padding).Known()
-	if alg != "" || !misplaced {
-		return err
-	}
-	return errs.Invalid("alg", "is missing; send a JWT's algorithm in alg, not in algorithm or signature_algorithm")
 }
 
 // contradiction returns the name of a requested option that differs from what a JWT's algorithm needs, or "". It

@@ -2,6 +2,7 @@ package authapi
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/api/internal/rest"
@@ -40,6 +41,8 @@ func flawOfRule(rq *rest.Request, rule string, granted policy.Capability) string
 		return "nothing is mounted at %q, so the rule for this path does nothing until you enable a mount there"
 	case unknown, granted == 0 && len(endpoints) > 0:
 		return ""
+	case len(endpoints) == 0 && isKeysJWKS(rq, rule):
+		return "the rule for %q does nothing, because the rule for the key itself covers its JWKS; remove /jwks"
 	case len(endpoints) == 0:
 		return "nothing is served at %q, so the rule for this path does nothing"
 	case used == 0 && strings.HasSuffix(rule, "/"):
@@ -56,6 +59,17 @@ func flawOfRule(rq *rest.Request, rule string, granted policy.Capability) string
 
 // serves reports whether a rule's path can match a route, given the mounts that exist now.
 func serves(rq *rest.Request, rule string) bool { return rq.Server.Serves(inTable(rq, rule)) }
+
+// isKeysJWKS reports whether path is that of a key's JWKS, which policies know by the path of the key.
+func isKeysJWKS(rq *rest.Request, path string) bool {
+	key, found := strings.CutSuffix(path, "/jwks")
+	if !found {
+		return false
+	}
+
+	endpoints, _ := rq.Server.RoutesOfRule(inTable(rq, key))
+	return slices.ContainsFunc(endpoints[http.MethodGet], func(r *rest.Route) bool { return r.PolicyOmits == "/jwks" })
+}
 
 // inTable returns a rule's path as the route table has it, given the mounts that exist now.
 func inTable(rq *rest.Request, rule string) string {

@@ -34,7 +34,9 @@ func writeQuota(rq *rest.Request, in *wire.QuotaRequest) (rest.Nothing, error) {
 		return rest.Nothing{}, err
 	}
 	path := strings.TrimSuffix(in.Path.Value, "/")
-	if path != "" && !serves(rq, path) && (strings.HasSuffix(path, "*") || !serves(rq, path+"/*")) {
+	if isKeysJWKS(rq, path) {
+		rq.Call.WarnMinor("only a limit per address applies to this path; for other limits, remove /jwks")
+	} else if path != "" && !serves(rq, path) && (strings.HasSuffix(path, "*") || !serves(rq, path+"/*")) {
 		rq.Call.WarnMinor("nothing is served at or below this path, so the rate limit does nothing; check its spelling")
 	}
 	return rest.Nothing{}, nil

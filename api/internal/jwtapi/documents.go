@@ -3,7 +3,6 @@ package jwtapi
 import (
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/transit"
 )
 
 // DocumentRoutes returns the routes for issuers' public documents. These paths are not below /v1/.
@@ -15,8 +14,9 @@ func DocumentRoutes() []*rest.Route {
 		if kind == jwt.DocumentJWKS {
 			document = rest.ResponseOf[rest.Bare[JWKS]]()
 		}
-		find := func(rq *rest.Request) (transit.Document, error) {
-			return rq.Server.KMS.JWT.IssuerDocument(rq.Call, rq.Vars["issuer"], kind)
+		find := func(rq *rest.Request) (rest.Document, error) {
+			found, err := rq.Server.KMS.JWT.IssuerDocument(rq.Call, rq.Vars["issuer"], kind)
+			return rest.Document(found), err
 		}
 		return &rest.Route{Methods: "GET HEAD OPTIONS", Path: path, Operation: operation, Auth: rest.Public,
 			Summary: summary, Handler: rest.PublicDocument("jwt/documents", media, document, find)}

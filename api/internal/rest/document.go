@@ -4,12 +4,17 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-
-	"github.com/signet-kms/signet/kms/transit"
 )
 
 // MediaJWKS is the media type of a JSON Web Key Set (RFC 7517, section 8.5).
 const MediaJWKS = "application/jwk-set+json"
+
+// Document is an encoded public document.
+type Document struct {
+	Body   []byte
+	ETag   string // in quotes
+	MaxAge int64  // in seconds
+}
 
 // JWKFields describes, for the OpenAPI document, the fields that all of Signet's JWKs have in common.
 type JWKFields struct {
@@ -27,7 +32,7 @@ type JWKFields struct {
 // PublicDocument returns the handler of a public, cacheable document, such as a JWKS. find must count its request in
 // the audit log, and counter is the name under which the handler counts CORS preflight requests. CORS allows any
 // origin, because the document doesn't depend on credentials.
-func PublicDocument(counter, media string, document Response, find func(*Request) (transit.Document, error)) Handler {
+func PublicDocument(counter, media string, document Response, find func(*Request) (Document, error)) Handler {
 	document.Media = media
 	cached := RawResponse("").When("304", "The copy that `If-None-Match` names is current.")
 
@@ -70,7 +75,7 @@ func (rq *Request) allowDocumentRequests() {
 }
 
 // sendDocument sends d, or only its headers if the client's copy is current.
-func (rq *Request) sendDocument(contentType []string, d transit.Document) {
+func (rq *Request) sendDocument(contentType []string, d Document) {
 	h := rq.W.Header()
 	h["Etag"] = []string{d.ETag}
 	h["Cache-Control"] = []string{"public, max-age=" + strconv.FormatInt(d.MaxAge, 10)}

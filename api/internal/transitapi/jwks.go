@@ -6,7 +6,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/api/internal/rest"
-	"github.com/signet-kms/signet/kms/transit"
 )
 
 // JWKSRoutes returns the routes for the public keys of a key that signs JWTs.
@@ -35,8 +34,9 @@ func readJWKS(rq *rest.Request, q *jwksQuery, _ *rest.Nothing) (rest.Bare[jsonte
 	return rest.Bare[jsontext.Value]{Value: jwks}, err
 }
 
-func publicJWKS(rq *rest.Request) (transit.Document, error) {
-	return rq.Server.KMS.Transit.PublicJWKS(rq.Call, keyRef(rq), rest.QueryOf[jwksQuery](rq).Alg.Text())
+func publicJWKS(rq *rest.Request) (rest.Document, error) {
+	found, err := rq.Server.KMS.Transit.PublicJWKS(rq.Call, keyRef(rq), rest.QueryOf[jwksQuery](rq).Alg.Text())
+	return rest.Document(found), err
 }
 
 // These types describe a key's JWKS in the OpenAPI document. Package transit encodes it.

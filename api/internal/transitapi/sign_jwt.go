@@ -12,15 +12,16 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// asksForJWT reports whether a sign request has claims instead of an input. A request with both gets a plain
-// signature, as it would from Vault.
+// asksForJWT reports whether a sign request has claims instead of an input. A request with both gets plain
+// signatures, as it would from Vault. An empty input doesn't count, because generated clients send every field.
 func asksForJWT(in *wire.SignRequest) bool {
 	if in.BatchInput == nil {
-		return given(in.Claims) && !in.Input.IsSet()
+		return given(in.Claims) && !filled(in.Input)
 	}
 
-	hasClaims := func(it wire.SignItem) bool { return given(it.Claims) && !it.Input.IsSet() }
-	return slices.ContainsFunc(in.BatchInput, hasClaims)
+	hasClaims := func(it wire.SignItem) bool { return given(it.Claims) }
+	hasInput := func(it wire.SignItem) bool { return filled(it.Input) }
+	return slices.ContainsFunc(in.BatchInput, hasClaims) && !slices.ContainsFunc(in.BatchInput, hasInput)
 }
 
 func given(value jsontext.Value) bool { return len(value) > 0 && value.Kind() != 'n' }
@@ -30,7 +31,8 @@ func warnOfJWTFields(rq *rest.Request, in *wire.SignRequest) {
 	inItem := func(it wire.SignItem) bool { return given(it.Claims) || given(it.Header) }
 	inRequest := in.Alg.Value != "" || given(in.Claims) || given(in.Header)
 	if inRequest || slices.ContainsFunc(in.BatchInput, inItem) {
-		rq.Warnings().Warn("Endpoint ignored alg, claims, and header; to get a JWT, send claims instead of input")
+		rq.Warnings().Warn("Endpoint ignored alg, claims, and header; to get a JWT, send claims and no input, " +
+			"in every item if the request is a batch")
 	}
 }
 

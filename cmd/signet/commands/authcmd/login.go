@@ -89,6 +89,9 @@ func loginArgs(cmd *cobra.Command, args []string) error {
 
 func loginWithToken(ctx context.Context, c *cli.Env) error {
 	token, err := c.ReadSecret(ctx, "token")
+	if err != nil && client.LoginFromEnvironment().Method == "approle" {
+		return cli.WithHints(err, "to log in with SIGNET_ROLE_ID_FILE instead, run: signet login --method approle")
+	}
 	if err != nil {
 		return err
 	}
