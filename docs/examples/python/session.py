@@ -1,5 +1,6 @@
 """Logs in to Signet with AppRole, and stays logged in."""
 
+import os
 import threading
 import time
 from collections.abc import Callable
@@ -13,8 +14,15 @@ T = TypeVar("T")
 
 class Session:
     def __init__(self, address: str, role_id: str, secret_id: str) -> None:
-        self._client = hvac.Client(url=address, token="", timeout=10)
+        self._address = address
         self._credentials = {"role_id": role_id, "secret_id": secret_id}
+        self._reset()
+        if hasattr(os, "register_at_fork"):  # Windows can't fork.
+            os.register_at_fork(after_in_child=self._reset)
+
+    def _reset(self) -> None:
+        """Start over. Processes that share a connection would read each other's responses."""
+        self._client = hvac.Client(url=self._address, token="", timeout=10)
         self._lock = threading.Lock()
         self._next_login = 0.0
 

@@ -1,5 +1,7 @@
 """Checks that the session of docs/python.md stays logged in. It runs after the commands of that page."""
 
+import base64
+import multiprocessing
 import os
 import subprocess
 import time
@@ -37,6 +39,22 @@ with ThreadPoolExecutor(4) as pool:
     tokens = set(pool.map(session.call, [own_token] * 4))
 check.assertEqual(len(tokens), 1, "concurrent requests didn't share a login")
 check.assertNotIn(first, tokens)
+
+
+def decrypts_own_messages(worker: int) -> bool:
+    for number in range(20):
+        message = base64.b64encode(f"{worker}:{number}".encode()).decode()
+        encrypted = session.call(lambda c, text=message: c.secrets.transit.encrypt_data("orders", text))["data"]
+        decrypted = session.call(lambda c, data=encrypted: c.secrets.transit.decrypt_data("orders", data["ciphertext"]))
+        if decrypted["data"]["plaintext"] != message:
+            return False
+    return True
+
+
+# The session has an open connection when the workers fork, and its lock is held, as it is during a login.
+with session._lock, multiprocessing.get_context("fork").Pool(4) as workers:
+    results = workers.map_async(decrypts_own_messages, range(4)).get(timeout=180)
+check.assertEqual(results, [True] * 4, "a worker got another worker's response")
 
 signet("approle", "write", "shop", "--ttl", "3s")
 signet("token", "revoke", "--path", "auth/approle/login")
