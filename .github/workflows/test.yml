@@ -26,7 +26,8 @@ jobs:
       - name: Install the linters
         run: |
           sudo apt-get update
-          sudo apt-get install -y --no-install-recommends cppcheck shellcheck
+          sudo apt-get install -y --no-install-recommends cppcheck shellcheck rubocop default-jdk-headless \
+            libgoogle-gson-java
           micromamba create --yes --prefix "$RUNNER_TEMP/linters" --override-channels --channel conda-forge \
             --file scripts/support/lint/requirements.txt
           echo "$RUNNER_TEMP/linters/bin" >>"$GITHUB_PATH"

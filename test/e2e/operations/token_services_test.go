@@ -3,12 +3,7 @@
 package operations_test
 
 import (
-	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -18,56 +13,49 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// TestTokenServices follows move-signing-key.md on a cluster. PyJWT verifies the tokens of all five programs across a
-// rotation, revoked logins, a killed leader, and a compromise.
-func TestTokenServices(t *testing.T) {
-	g := newGuide(t, "move-signing-key.md", "/usr/bin/python3", "-c", "import hvac, jwt")
-	apitest.Needs(t, "npm", "node", "openssl", "curl")
-	g.useExample(t, "python", "python", "key_set_check.py")
-	g.useExample(t, "nodejs", "ts", "key_set_check.ts")
-	g.installPackages(t)
-	commands := goTokenServices(t, g)
-	commands["PyJWT"] = []string{"python3", "token_service.py"}
-	commands["Node.js"] = []string{"node", "token-service.js"}
+// TestGoTokenServices runs the Go programs of sign-jwts.md on a cluster. PyJWT verifies the tokens of the key sets
+// across a rotation, revoked logins, a killed leader, and a compromise.
+func TestGoTokenServices(t *testing.T) {
+	g := newGuide(t, "sign-jwts.md", "/usr/bin/python3", "-c", "import jwt")
+	apitest.Needs(t, "openssl", "curl")
+	binaries := buildGoExamples(t, g)
 
 	cluster := apitest.NewCluster(t, 3)
 	leader := cluster.Leader()
 	survivor := cluster.Followers()[0]
-	survivor.WrappingKey(t)
 	sh := newGuideShell(t, g, survivor)
+	sh.importKey(survivor)
+	service := sh.asService(leader.URL() + "," + survivor.URL())
 
-	setup, _, _ := strings.Cut(g.page, "## Step 3")
-	sh.run(commandsOf(setup))
-	sh.run(`curl -fsS -H "X-Vault-Token: $SIGNET_TOKEN" -o openapi.json "$SIGNET_ADDR/v1/sys/internal/specs/openapi"
-		npm run --no-update-notifier build`)
+	published := sh.startVerifier(survivor.URL() + "/v1/transit/keys/tokens/jwks.json")
+	if got := published.verify(service.run(`"$1"`, binaries["signjwt"])); got != "imported" {
+		t.Errorf("signjwt: got %q, want the imported key", got)
+	}
+
+	_, keySets, _ := strings.Cut(g.page, "## Keep your Go JWT library")
+	sh.run(guide{page: keySets}.blocks("bash")[0])
 	fromFile := sh.run(`python3 -c 'import jwt
 print(jwt.encode({}, open("old.pem").read(), "RS256", {"kid": "2024-01"}))'`)
-	login := sh.run(`signet token create --policy token-service --field client_token`)
 
 	urls := map[string]string{}
 	tokens := map[string][]string{}
-	for name, command := range commands {
-		addresses := leader.URL() + "," + survivor.URL()
-		if name == "PyJWT" || name == "Node.js" {
-			addresses = survivor.URL()
-		}
-		urls[name] = sh.startService(command, "SIGNET_ADDR="+addresses, "SIGNET_TOKEN="+login)
+	for _, name := range []string{"golangjwt", "gojose", "jwx"} {
+		urls[name] = service.startService(`exec "$1" -port "$PORT"`, binaries[name])
 		tokens[name] = []string{fromFile}
-
-		printed := sh.run(strings.ReplaceAll(g.blocks("bash")[0], "http://127.0.0.1:8080", urls[name]))
-		if want := strings.TrimSpace(g.blocks("text")[0]); printed != want {
-			t.Errorf("%s: the guide's check printed %q, want %q", name, printed, want)
-		}
 	}
 
 	// issueAndVerify gets one more token from each service, and verifies all of that service's tokens so far.
-	verifier := string(fixture.ReadFile(t, "testdata/languages/token_verifier.py"))
 	issueAndVerify := func(want string) {
 		t.Helper()
 		for name, url := range urls {
 			tokens[name] = append(tokens[name], sh.run(`curl -fsS "$1/token"`, url))
-			results := sh.run(`python3 -c "$@"`, append([]string{verifier, url + "/jwks.json"}, tokens[name]...)...)
-			if got := strings.ReplaceAll(results, "\n", " "); got != want {
+			verifier := sh.startVerifier(url + "/jwks.json")
+
+			var results []string
+			for _, token := range tokens[name] {
+				results = append(results, verifier.verify(token))
+			}
+			if got := strings.Join(results, " "); got != want {
 				t.Errorf("%s: got %q, want %q", name, got, want)
 			}
 		}
@@ -86,11 +74,6 @@ print(jwt.encode({}, open("old.pem").read(), "RS256", {"kid": "2024-01"}))'`)
 	sh.run("signet key rotate tokens; signet key state tokens 2 compromised --reason leaked")
 	issueAndVerify("imported imported rejected rotated")
 
-	sh.run(`for type in ecdsa-p256 ecdsa-p384 ecdsa-p521 ed25519; do signet key create "$type" --type "$type"; done
-		echo 'path "transit/*" { capabilities = ["read", "update"] }' | signet policy write token-service -
-		signet key config tokens --min-decryption-version 3
-		node key_set_check.js | python3 key_set_check.py`)
-
 	sh.run("signet key config tokens --deletion-allowed; signet key delete tokens")
 	for name, url := range urls {
 		poll.Eventually(t, name+" stops publishing the deleted key", func() bool {
@@ -99,16 +82,16 @@ print(jwt.encode({}, open("old.pem").read(), "RS256", {"kid": "2024-01"}))'`)
 	}
 }
 
-// goTokenServices builds the Go programs, and checks that the page quotes them. It returns their commands by name.
-func goTokenServices(t *testing.T, g guide) map[string][]string {
-	commands := map[string][]string{}
+// buildGoExamples builds the Go programs, and checks that the page quotes them. It returns their paths by name.
+func buildGoExamples(t *testing.T, g guide) map[string]string {
+	binaries := map[string]string{}
 	sources := ""
-	for _, name := range []string{"golangjwt", "gojose", "jwx"} {
+	for _, name := range []string{"signjwt", "golangjwt", "gojose", "jwx"} {
 		dir := "docs/examples/token-service/" + name
 		binary, err := daemon.Build(daemon.BuildOptions{Package: "./" + dir})
 		apitest.NoError(t, err)
 
-		commands[name] = []string{binary, "-port"}
+		binaries[name] = binary
 		sources += strings.ReplaceAll(string(fixture.ReadFile(t, "../../../"+dir+"/main.go")), "\n\t", "\n")
 	}
 
@@ -117,64 +100,5 @@ func goTokenServices(t *testing.T, g guide) map[string][]string {
 			t.Errorf("no example contains this code of the page:\n%s", block)
 		}
 	}
-	return commands
-}
-
-// guideShell runs commands in a guide's directory, as the administrator of a node.
-type guideShell struct {
-	t   *testing.T
-	dir string
-	env []string
-}
-
-func newGuideShell(t *testing.T, g guide, node *apitest.Node) guideShell {
-	bin := t.TempDir()
-	apitest.NoError(t, os.Symlink(apitest.Binary(t), filepath.Join(bin, "signet")))
-	apitest.NoError(t, os.Symlink("/usr/bin/python3", filepath.Join(bin, "python3")))
-
-	return guideShell{t: t, dir: g.dir, env: []string{
-		"PATH=" + bin + ":" + os.Getenv("PATH"),
-		"HOME=" + g.dir,
-		"SIGNET_ADDR=" + node.URL(),
-		"SIGNET_TOKEN=" + node.Root(),
-	}}
-}
-
-func (s guideShell) command(script string, args ...string) *exec.Cmd {
-	cmd := exec.Command("bash", append([]string{"-euo", "pipefail", "-c", script, "bash"}, args...)...)
-	cmd.Dir = s.dir
-	cmd.Env = s.env
-	cmd.Stderr = s.t.Output()
-	return cmd
-}
-
-// run returns what a script prints, and fails the test if the script fails.
-func (s guideShell) run(script string, args ...string) string {
-	s.t.Helper()
-	out, err := s.command(script, args...).Output()
-	if err != nil {
-		s.t.Fatalf("%s: %v\n%s", script, err, out)
-	}
-	return strings.TrimSpace(string(out))
-}
-
-// startService runs a command with a port as its last argument, and returns the service's URL once it listens.
-func (s guideShell) startService(command []string, env ...string) string {
-	address := daemon.AddressForTest(s.t)
-	_, port, _ := net.SplitHostPort(address)
-
-	cmd := s.command(`exec "$@" `+port, command...)
-	cmd.Env = append(cmd.Env, env...)
-	apitest.EndWithTest(cmd, syscall.SIGKILL)
-	apitest.NoError(s.t, cmd.Start())
-	s.t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-
-	poll.Eventually(s.t, "the token service listens", func() bool {
-		connection, err := net.Dial("tcp", address)
-		return err == nil && connection.Close() == nil
-	})
-	return "http://" + address
+	return binaries
 }

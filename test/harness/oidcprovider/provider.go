@@ -74,7 +74,7 @@ func StartWithKeys(t testing.TB, clientID string, jwks []byte) *Provider {
 
 func start(t testing.TB, client object) *Provider {
 	t.Helper()
-	dir := install(t)
+	dir := Install(t)
 	cert, key := certificate(t)
 	settings, err := json.Marshal(object{
 		"host": host, "cert": cert, "key": key,
@@ -94,8 +94,8 @@ func start(t testing.TB, client object) *Provider {
 	return &Provider{process.URL, cert}
 }
 
-// install returns a new directory with the program and its packages.
-func install(t testing.TB) string {
+// Install returns a new directory with the program and its packages.
+func Install(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, program))

@@ -8,5 +8,7 @@
 // Every recipe also passes on a real Vault, which SIGNET_RECIPES_SERVER=vault selects. That shows
 // that a recipe expects nothing but Vault's behaviour. A step that differs by server says why.
 //
+// The exceptions are Dex and oidc-provider, whose tests follow Signet's own guide and need its key states.
+//
 // scripts/recipes sets these variables and prints a table. Start reading at server_test.go.
 package recipes

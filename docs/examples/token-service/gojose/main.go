@@ -25,7 +25,10 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	keys, err := signet.Transit("").KeySet(context.Background(), "tokens", "RS256", client.KeySetOptions{})
+	keys, err := signet.Transit("").KeySet(context.Background(), "tokens", "RS256", client.KeySetOptions{
+		StartDuringOutage: true,
+		OnError:           func(err error) { log.Print(err) },
+	})
 	if err != nil {
 		log.Fatal(err)
 	}
