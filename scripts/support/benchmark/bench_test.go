@@ -40,6 +40,7 @@ func TestQuickRun(t *testing.T) {
 		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
 		`\| the console's first page of keys \| \d[\d,.]* \| \d\d \|`, // less than 100 KB
 		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
+		`\| EdDSA \| \*\*\d[^|]+\| \d[\d,.]* \| \d[\d,.]* \|\n`, // a complete JWT
 		`\| Signet( \| [^|]+){4} \| \d+ of \d`,
 		`\| Signet \| [^|]+ \| 3 \| \*\*\d+%`,
 		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,

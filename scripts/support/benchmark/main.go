@@ -28,6 +28,7 @@ type bench struct {
 	scale
 
 	Operations []operationRow
+	JWTs       []jwtRow
 	Verifiers  []verifierRow
 	Agent      *agentRow
 	Device     *deviceRow
@@ -150,9 +151,9 @@ func (b *bench) run(only string) error {
 		name    string
 		measure func(context.Context) error
 	}{
-		{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"device", b.device},
-		{"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor}, {"overload", b.overload},
-		{"failover", b.failover},
+		{"operations", b.operations}, {"jwt", b.jwts}, {"verifiers", b.verifiers}, {"agent", b.agent},
+		{"device", b.device}, {"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor},
+		{"overload", b.overload}, {"failover", b.failover},
 	} {
 		if only != "" && only != part.name {
 			continue
