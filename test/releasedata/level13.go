@@ -8,13 +8,35 @@ import (
 	"path/filepath"
 )
 
-// level13 stores a distance between replicated time and the wall clock, by running the server once with a slow clock.
-// The distance is gone when the step ends. It does nothing if the server's release is older.
+// level13 stores what feature level 13 added. It does nothing if the server's release is older.
 func (d *server) level13() error {
 	if supported, err := d.hasLevel(13); !supported {
 		return err
 	}
 
+	if err := d.publishJWKS(); err != nil {
+		return err
+	}
+	return d.runWithSlowClock()
+}
+
+// publishJWKS stores a key with a public JWKS. Its first version is destroyed, and then marked as compromised.
+func (d *server) publishJWKS() error {
+	const key = "transit/keys/published"
+
+	d.readLater(key)
+	return d.post([]write{
+		{key, object{"type": "ecdsa-p256"}},
+		{key + "/config", object{"public_jwks": true}},
+		{key + "/rotate", object{}},
+		{key + "/state", object{"version": 1, "state": "retired"}},
+		{key + "/state", object{"version": 1, "state": "destroyed"}},
+		{key + "/state", object{"version": 1, "state": "compromised"}},
+	}...)
+}
+
+// runWithSlowClock stores a distance between replicated time and the wall clock. The distance is gone when it returns.
+func (d *server) runWithSlowClock() error {
 	dir, err := os.MkdirTemp("", "slow-clock")
 	if err != nil {
 		return err

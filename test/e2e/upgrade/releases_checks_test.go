@@ -202,3 +202,30 @@ func (m *releaseManifest) checkLevel12Settings(t *testing.T, n *apitest.Node) {
 
 	apitest.WantStatus(t, n.Get("transit/keys/moved", n.NewToken("commented")), 200)
 }
+
+// checkPublicJWKS checks that a key's JWKS is still public, and that its destroyed version is still compromised.
+func (m *releaseManifest) checkPublicJWKS(t *testing.T, n *apitest.Node) {
+	t.Helper()
+	const path = "transit/keys/published"
+	if !slices.ContainsFunc(m.Answers, func(a recordedExchange) bool { return a.Path == path }) {
+		return // the release has no public JWKS
+	}
+
+	key := n.Get(path, n.Root())
+	if state := key.At("data", "version_info", "1", "state"); state != wire.StateDestroyed {
+		t.Errorf("version 1 is %v, want destroyed", state)
+	}
+	if key.At("data", "version_info", "1", "compromised") != true {
+		t.Errorf("version 1 is no longer marked as compromised: %s", key)
+	}
+
+	jwks := n.Get(path+"/jwks.json", "")
+	apitest.WantStatus(t, jwks, 200)
+	keys, _ := jwks.At("keys").([]any)
+	if len(keys) != 1 {
+		t.Fatalf("the JWKS has %d keys, want 1: %s", len(keys), jwks)
+	}
+	if got, want := keys[0].(object)["kid"], key.Text("data", "keys", "2", "kid"); got != want {
+		t.Errorf("the JWKS has the kid %v, want %s of version 2", got, want)
+	}
+}

@@ -131,6 +131,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			n.Unseal()
 			m.replayAll(t, n)
 			m.checkLevel12Settings(t, n)
+			m.checkPublicJWKS(t, n)
 			m.tokens(t, n)
 			m.issuance(t, n)
 			// A single node moves to the current feature level, so newer features work.
