@@ -45,6 +45,7 @@ const purposes = [[/^e[cd]/, "signs"], [/^ml-dsa/, "signs, post-quantum"], [/^rs
 const keyTypes = Object.fromEntries(purposes.flatMap(([pattern, purpose]) =>
   declared.key.type.options.filter((type) => pattern.test(type)).map((type) => [type, `${type}: ${purpose}`])));
 const isAEAD = ({ type }) => /^aes|chacha/.test(type);
+const signsJWTs = ({ type, derived }) => /^(ecdsa|ed25519|rsa|ml-dsa)/.test(type) && !derived;
 
 export const key = {
   block: "key", noun: "key", example: "release", label: below("transit"),
@@ -63,6 +64,7 @@ export const key = {
     derived: { label: "Key derivation", when: (s) => isAEAD(s) || s.type === "ed25519" },
     convergent_encryption: { when: (s) => isAEAD(s) && s.derived },
     rotation_lead_time: { label: "Lead time", placeholder: "none" },
+    public_jwks: { label: "Public JWKS", when: signsJWTs },
     parameter_set: notInForm, min_decryption_version: notInForm, min_encryption_version: notInForm,
   }),
 };

@@ -10,6 +10,14 @@ const tones = { pending: "accent", active: "good", suspended: "warn", compromise
 export const State = ({ state, limit }) => html`
   <${Tag} tone=${limit ? "warn" : tones[state]}>${capital(limit || state)}<//>`;
 
+// A version that is destroyed keeps that state when it is marked as compromised. An issuer's version has the time.
+const isMarked = (version) => version.state === "compromised" || !!(version.compromised || version.compromise_time);
+export const canCompromise = (version) => !isMarked(version) && !version.lost;
+
+export const StaysDestroyed = ({ version }) => html`
+  Version ${version} stays destroyed. Signet records that its key has leaked,
+  ${" "}and <b>rejects any import of that key</b>.`;
+
 /**
  * Holds the open dialog and the result of the last change. dialog(at, body, done) gives an ActionDialog
  * the properties that post the body, report `done` with the node's warnings, and call `reload`.
@@ -46,7 +54,11 @@ export const Versions = ({ about, current, versions, total, columns, note, lacks
         ${versions.toReversed().map((v) => html`
           <tr key=${v.version}>
             <th scope="row">v${v.version}</th>
-            <td><${State} ...${v} />${v.version === current && html` <${Tag} tone="plain">Current<//>`}</td>
+            <td>
+              <${State} ...${v} />
+              ${v.state === "destroyed" && isMarked(v) && html` <${State} state="compromised" />`}
+              ${v.version === current && html` <${Tag} tone="plain">Current<//>`}
+            </td>
             ${Object.entries(columns).map(([title, cell]) => html`<td data-label=${title}>${cell(v)}</td>`)}
             <td class="number">${moves[v.state] && onMove && !lacks && html`
               <${Button} kind="small quiet" aria-label="${moves[v.state]} version ${v.version}"

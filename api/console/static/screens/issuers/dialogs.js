@@ -8,7 +8,7 @@ import { html, useState } from "../../parts/html.js";
 import { LastUse } from "../../parts/inventory.js";
 import { Text, listOf } from "../../parts/text.js";
 import { Time, duration } from "../../parts/time.js";
-import { Reason, reasonFlag } from "../../parts/versions.js";
+import { Reason, StaysDestroyed, canCompromise, reasonFlag } from "../../parts/versions.js";
 import { IfRotated, isPublished, isSymmetric, signerOf } from "./rotation.js";
 
 const algHint = "kube-apiserver's --oidc-* flags and Entra's federation take RS256 only.";
@@ -50,7 +50,7 @@ export function Compromise({ issuer, at, change }) {
   const { data, error } = useLoad((signal) =>
     request("POST", at, { body: { kid, dry_run: true }, signal, ownWarnings: true }), [kid, issuer.revision],
       { once: true });
-  const choices = issuer.versions.filter((v) => v.kid === kid || !["compromised", "destroyed"].includes(v.state)).reverse();
+  const choices = issuer.versions.filter((v) => v.kid === kid || canCompromise(v)).reverse();
   const version = choices.find((v) => v.kid === kid)?.version;
   return html`
     <${ActionDialog} title="Mark a version of ${name} as compromised" confirm="Mark version ${version} compromised" danger
@@ -72,12 +72,14 @@ export function Compromise({ issuer, at, change }) {
 
 function Impact({ issuer, answer: { data: impact, warnings } }) {
   const { version, signed_since, next_version, next_unknown, profiles } = impact;
-  const { outbound } = issuer, cached = isPublished(issuer, version);
+  const { outbound } = issuer, destroyed = impact.state === "destroyed";
+  const cached = isPublished(issuer, version) && !destroyed;
   const until = html`<b>until <${Time} value=${impact.cached_until} /></b>`;
   return html`
     <p><${Tag}>Dry run<//> Nothing has changed yet. If you confirm now:</p>
     <ul class="impact">
-      <li>${outbound ? html`Version ${version} <b>never signs again</b>.`
+      <li>${destroyed ? html`<${StaysDestroyed} version=${version} />`
+        : outbound ? html`Version ${version} <b>never signs again</b>.`
         : html`Signet <b>rejects every token of version ${version}</b> immediately.`} ${signed_since
         ? html`It signed from <${Time} value=${signed_since} /> to <${Time} value=${impact.signed_until} />.`
         : "It has signed nothing here."}</li>
@@ -90,7 +92,7 @@ function Impact({ issuer, answer: { data: impact, warnings } }) {
           html` Verifiers with a cached JWKS may <b>reject its tokens</b> for up to ${duration(issuer.jwks_max_age)}.`}`}</li>
       ${cached && html`
         <li>Verifiers that do not ask Signet may accept forged tokens ${until}, when their cached JWKS expires.</li>`}
-      ${profiles.length > 0 && html`<li>Affected profiles: <${Text} value=${listOf(profiles)} />.</li>`}
+      ${profiles.length > 0 && !destroyed && html`<li>Affected profiles: <${Text} value=${listOf(profiles)} />.</li>`}
       ${warnings?.map((text) => html`<li>Warning: <${Text} value=${text} fold=${2000} /></li>`)}
       <li><b>This cannot be undone.</b></li>
     </ul>`;

@@ -16,6 +16,10 @@ export const versionsOf = (key) => Object.entries(key.version_info ?? {}).map(([
     : info.encryptions >= info.encryption_limit ? "exhausted" : key.keys[n].public_only && "public key only"),
 }));
 
+/** Reports whether a version's public key may be offered for verification. It must agree with wire.IsPublished. */
+export const isPublished = (key, { state, version }) =>
+  ["pending", "active", "retired"].includes(state) && version >= key.min_decryption_version;
+
 const currentOf = (key) => versionsOf(key).find((v) => v.version === key.default_version);
 
 /** Says why the current version can't sign or encrypt, if it can't. */

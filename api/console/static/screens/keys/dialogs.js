@@ -8,7 +8,7 @@ import { LastUse } from "../../parts/inventory.js";
 import { mountFlag } from "../../parts/listing.js";
 import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
-import { Reason, reasonFlag } from "../../parts/versions.js";
+import { Reason, StaysDestroyed, canCompromise, reasonFlag } from "../../parts/versions.js";
 import { versionsOf } from "./describe.js";
 
 export function DeleteKey({ info: key, mount, at, onClose }) {
@@ -34,8 +34,6 @@ export function DeleteKey({ info: key, mount, at, onClose }) {
     <//>`;
 }
 
-export const canCompromise = (version) => !["compromised", "destroyed"].includes(version.state);
-
 export function CompromiseKey({ info: key, mount, at, change }) {
   const choices = versionsOf(key).filter(canCompromise).reverse();
   const [version, setVersion] = useState((choices.find((v) => v.version === key.default_version) ?? choices[0]).version);
@@ -47,11 +45,13 @@ export function CompromiseKey({ info: key, mount, at, change }) {
       command=${command`signet key state ${key.name} ${version} compromised ${reasonFlag(reason)} ${mountFlag(mount)}`}
       ...${change.dialog(at + "/state", { version, state: "compromised", reason },
         `Version ${version} was marked compromised.`)}>
-      <p>
-        Signet will never use this version again, not even to verify or decrypt.
-        ${key.supports_decryption && html` <b>Rewrap its ciphertexts first, or you lose that data.</b>`}
-        ${" "}<b>You can't undo this.</b> If you aren't sure, suspend the version instead.
-      </p>
+      ${key.version_info[version]?.state === "destroyed" ? html`
+        <p><${StaysDestroyed} version=${version} /> <b>You can't undo this.</b></p>` : html`
+        <p>
+          Signet will never use this version again, not even to verify or decrypt.
+          ${key.supports_decryption && html` <b>Rewrap its ciphertexts first, or you lose that data.</b>`}
+          ${" "}<b>You can't undo this.</b> If you aren't sure, suspend the version instead.
+        </p>`}
       <${Field} label="Version" options=${choices.map((v) => [v.version, `${v.version}, ${v.state}`])} value=${version}
         onChange=${(text) => setVersion(Number(text))} />
       <${RemainsInDevice} device=${key.keys[version]?.device} />

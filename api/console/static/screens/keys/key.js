@@ -15,12 +15,12 @@ import { href } from "../../parts/route.js";
 import { Text, number, visible } from "../../parts/text.js";
 import { dateOf, dateTime, duration } from "../../parts/time.js";
 import { Meter } from "../../parts/usage.js";
-import { StateDialog, Versions, useChange } from "../../parts/versions.js";
+import { StateDialog, Versions, canCompromise, useChange } from "../../parts/versions.js";
 import { WhoHasAccess } from "../access/who.js";
 import { Rule } from "../approvals/words.js";
 import { KeyStatus, mayRotate, statusOf, stopOf, verbsOf, versionsOf } from "./describe.js";
-import { CompromiseKey, DeleteKey, RequireApproval, canCompromise } from "./dialogs.js";
-import { KeyDetails, KeyUsage, PublicKey } from "./panels.js";
+import { CompromiseKey, DeleteKey, RequireApproval } from "./dialogs.js";
+import { KeyDetails, KeyUsage, PublicJWKS, PublicKey } from "./panels.js";
 import { KeyFromInventory } from "./summary.js";
 import { UseWith } from "./snippets.js";
 import { TestKey, operationPath, operationsOf } from "./test.js";
@@ -113,6 +113,7 @@ function Page({ info: key, mount, at, crumb, reload }) {
       </div>
       <div class="column">
         ${key.supports_signing && html`<${PublicKey} info=${key} versions=${versions} />`}
+        ${key.public_jwks && html`<${PublicJWKS} at=${at} />`}
         <${KeyUsage} counts=${counts} mount=${mount} name=${name} />
         <${KeyDetails} info=${key} mount=${mount} usage=${used.usage} counts=${counts.data}
           onEdit=${!edit.lacks && edit.run} />

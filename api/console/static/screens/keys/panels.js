@@ -1,16 +1,16 @@
 // The side column of a key's page.
 import { Loaded } from "../../parts/actions.js";
-import { Button, CopyButton, Section, download } from "../../parts/controls.js";
+import { Button, CopyButton, Notice, Section, download } from "../../parts/controls.js";
 import { lastMonth, rankedBy } from "../../parts/counts.js";
 import { storedIn } from "../../parts/device.js";
 import { html, useState } from "../../parts/html.js";
 import { lastCounted, lastUsed } from "../../parts/inventory.js";
 import { Choice } from "../../parts/layout.js";
-import { href } from "../../parts/route.js";
+import { href, serverAddress } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
 import { Incomplete, UsageChart, withOutcome } from "../../parts/usage.js";
 import { Facts } from "../access/shared.js";
-import { rotationOf, tagsOf, typeName } from "./describe.js";
+import { isPublished, rotationOf, tagsOf, typeName } from "./describe.js";
 
 // The API has an Ed25519 key as its 32 bytes. These 12 bytes before them make it what other programs read (RFC 8410).
 const asPEM = ({ name, public_key }) => name !== "ed25519" ? public_key
@@ -18,7 +18,9 @@ const asPEM = ({ name, public_key }) => name !== "ed25519" ? public_key
 
 export function PublicKey({ info: key, versions }) {
   const [chosen, choose] = useState();
-  const { version } = versions.find((v) => v.version === +(chosen ?? key.default_version)) ?? versions.at(-1);
+  const shown = versions.find((v) => v.version === +(chosen ?? key.default_version)) ?? versions.at(-1);
+  const { version } = shown, reason = shown.compromised ? "compromised"
+    : version < key.min_decryption_version ? "below the minimum decryption version" : shown.state;
   const entry = key.keys[version], text = entry.public_key && asPEM(entry), pem = key.type !== "ml-dsa";
   const options = versions.toReversed().map((v) => [v.version, `Version ${v.version}, ${v.state}`]);
   const save = () => download(`${key.name}-v${version}.${pem ? "pem" : "txt"}`, [text]);
@@ -27,6 +29,8 @@ export function PublicKey({ info: key, versions }) {
       html`<${Choice} label="Version" kind="small" options=${options} value=${version} onChange=${choose} />`}>
       ${!text ? html`
         <p class="muted">${key.derived ? "Each context has its own public key." : "This version has none."}</p>` : html`
+        ${!isPublished(key, shown) && html`
+          <${Notice} tone="warn">Version ${version} is ${reason}, so don't trust its signatures.<//>`}
         <pre class="pem">${text}</pre>
         <div class="row">
           <${CopyButton} kind="small" text=${text}>Copy ${pem ? "PEM" : "base64"}<//>
@@ -36,6 +40,16 @@ export function PublicKey({ info: key, versions }) {
           ${entry.certificate_chain && html`
             <${CopyButton} kind="small" text=${entry.certificate_chain}>Copy certificate<//>`}
         </div>`}
+    <//>`;
+}
+
+/** `at` is the key's path in the API. */
+export function PublicJWKS({ at }) {
+  const url = `${serverAddress()}/v1/${at}/jwks.json`;
+  return html`
+    <${Section} title="Public JWKS" about="Needs no token">
+      <p class="pem url mono">${url}</p>
+      <div class="row"><${CopyButton} kind="small" text=${url}>Copy JWKS URL<//></div>
     <//>`;
 }
 
