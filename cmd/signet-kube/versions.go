@@ -45,7 +45,7 @@ func parseSigningKey(data *wire.KeyData) (*signingKey, error) {
 		inUse := n >= data.MinDecryptionVersion
 		next := keyVersion{
 			number: n, created: v.CreationTime, activated: data.VersionInfo[strconv.Itoa(n)].ActivationTime,
-			verifies: inUse && slices.Contains([]string{wire.StatePending, wire.StateActive, wire.StateRetired}, v.State),
+			verifies: wire.IsPublished(v.State, n, data.MinDecryptionVersion),
 			signs:    inUse && n >= data.MinEncryptionVersion && v.State == wire.StateActive && !v.PublicOnly,
 			pending:  v.State == wire.StatePending,
 		}
