@@ -105,7 +105,14 @@ func (r *run) noteNoMatch() {
 	if r.filter.Operation != "" || r.filter.Code != "" {
 		r.Note("--operation isn't a request path, and --code isn't an HTTP status; list the recorded values with: signet audit count --by operation,code")
 	}
-	if len(r.filter.Hashes) > 0 {
+	if r.filter.JTI != "" {
+		r.Note("a transit key records a jti only with audit_claims; find its tokens with: " +
+			"signet audit search --key KEY --value-file FILE")
+	}
+	if r.signatures != nil && r.signatures.jwt != nil {
+		r.Note("check --key and --mount; to find a JWT that a transit key signed, " +
+			"the server needs Signet 0.8.0 or later")
+	} else if len(r.filter.Hashes) > 0 {
 		r.Note("a message or plaintext must match byte for byte, including a final newline; claims in audit_claims are not hashed")
 	}
 }

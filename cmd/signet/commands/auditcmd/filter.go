@@ -20,6 +20,8 @@ type filterFlags struct {
 	since, until, version  string
 	valueFile, claim, seqs string
 	given                  []*textFlag
+
+	provesSignature bool // valueFile is the --signature-file of audit prove
 }
 
 // textFlag keeps every value, so that check can refuse one without the flag parser quoting it.

@@ -18,6 +18,9 @@ import (
 // maxCandidates is the number of matching records, oldest first, among which prove chooses.
 const maxCandidates = 10_000
 
+const proveTransitTokenHint = "if a transit key signed the token, use: " +
+	"signet audit prove --key KEY --signature-file FILE"
+
 func newProveCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "prove {--request-id ID | --jti JTI | --node NODE --seq SEQ | --key KEY --signature-file FILE}",
@@ -31,7 +34,8 @@ With --request-id, the command selects the record that has the request's
 outcome. With --jti, it selects the record of the token's issuance. With
 --signature-file, it selects the newest record that made that signature. It
 reports its choice on stderr. The signature can be the output of "signet sign",
-an OpenPGP signature, or a cosign bundle.
+an OpenPGP signature, or a cosign bundle. For a JWT that a transit key signed,
+it selects the newest record that signed the token's header and claims.
 
 Requires update and sudo on sys/audit-log/receipt. Finding the record also
 requires read and sudo on sys/audit/search, and --signature-file requires update
@@ -65,6 +69,7 @@ and sudo on sys/audit-hash.`,
 		}
 		if flags.valueFile != "" {
 			flags.filter.Operation = "transit/sign"
+			flags.provesSignature = true
 		}
 		r := &run{Env: c}
 		if r.filter, err = flags.resolve(c, cmd); err != nil {
@@ -141,6 +146,9 @@ func (r *run) choose(ctx context.Context) (took choice, err error) {
 	}
 	if len(found) > 0 {
 		hint = fmt.Sprintf("other records mention this jti; prove the first with: signet audit prove --node %s --seq %d", found[0].Node, found[0].Seq)
+	}
+	if r.filter.JTI != "" {
+		return took, r.noRecord(s, err, hint, proveTransitTokenHint)
 	}
 	return took, r.noRecord(s, err, hint)
 }

@@ -29,6 +29,7 @@ and exits with 5. Requires read and sudo on sys/audit/search.`,
 		Example: `  signet audit search --key web --since 1h
   signet audit search --accessor "$accessor" --descendants --kind change
   signet audit search --jti - < token.jwt
+  signet audit search --key tokens --value-file token.jwt
   signet audit search --who token-ci --outcome refused -o csv`,
 	}
 	var limit wire.Int

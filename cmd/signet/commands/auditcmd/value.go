@@ -15,6 +15,9 @@ import (
 
 const maxTokenFile = 1 << 20
 
+// searchByToken finds a token's records without its jti.
+const searchByToken = "signet audit search --key KEY_OR_ISSUER --value-file FILE"
+
 func readJTI(c *cli.Env) (string, error) {
 	text, err := c.ReadText("-", maxTokenFile)
 	if err != nil {
@@ -25,7 +28,7 @@ func readJTI(c *cli.Env) (string, error) {
 
 // jtiOf returns the jti of a saved JWT. The signature does not matter for a search.
 func jtiOf(text string) (string, error) {
-	const byHash = "find it by its HMAC: --key ISSUER --value-file FILE"
+	const byHash = "find it by its HMAC: " + searchByToken
 	parts := strings.Split(savedtext.JWT(text), ".")
 	if parts[0] == "sgo" {
 		return "", cli.UsageError("the token is opaque, so its jti cannot be read", byHash)
@@ -55,27 +58,31 @@ func (f *filterFlags) hashValue(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
-	req := wire.AuditHashRequest{Key: r.filter.Key, Mount: r.filter.Mount, Claim: f.claim, Input: wire.BytesOf(value)}
+	req := wire.AuditHashRequest{Key: r.filter.Key, Mount: r.filter.Mount, Claim: f.claim}
 	if !strings.HasSuffix(r.filter.Operation, "*") {
 		req.Operation = r.filter.Operation
 	}
-	out, err := r.sys.AuditHashes(ctx, req)
-	r.filter.Hashes, r.hashesMiss = out.Hashes, out.Incomplete
-	if err != nil || f.claim != "" {
-		return err
+
+	values := [][]byte{value}
+	if f.claim == "" {
+		signatures := signaturesIn(f.valueFile, value)
+		if strings.HasPrefix("transit/sign", strings.TrimSuffix(r.filter.Operation, "*")) {
+			r.signatures = &signatures
+		}
+		values = append(values, signatures.extracted...)
+	}
+	if f.provesSignature && r.signatures.jwt != nil { // a signature of the whole file isn't the one to prove
+		values = signedForms(r.signatures.jwt)
 	}
 
-	signatures := signaturesIn(f.valueFile, value)
-	if strings.HasPrefix("transit/sign", strings.TrimSuffix(r.filter.Operation, "*")) {
-		r.signatures = &signatures
-	}
-	for _, signature := range signatures.extracted {
-		req.Input = wire.BytesOf(signature)
+	for _, value := range values {
+		req.Input = wire.BytesOf(value)
 		out, err := r.sys.AuditHashes(ctx, req)
 		if err != nil {
 			return err
 		}
 		r.filter.Hashes = append(r.filter.Hashes, out.Hashes...)
+		r.hashesMiss = r.hashesMiss || out.Incomplete
 	}
 
 	if len(r.filter.Hashes) > maxValues {

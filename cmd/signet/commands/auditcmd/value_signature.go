@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/pgpcmd"
@@ -24,6 +25,10 @@ type valueSignatures struct {
 	extracted  [][]byte // the signatures inside the file, as the server returned them
 	bare       bool     // the file itself is a signature that the server can hash
 	unreadable string   // why a search can't find the signature of a file in a known format
+
+	// A JWT is found by its header and claims. Its signature isn't extracted, because anyone can attach a real
+	// signature to forged claims.
+	jwt *jose.Token
 }
 
 func signaturesIn(name string, file []byte) valueSignatures {
@@ -56,15 +61,31 @@ func signaturesIn(name string, file []byte) valueSignatures {
 	}
 
 	name = cli.Printable(cli.InputName(name))
+	token, jwtErr := jose.Parse(savedtext.JWT(string(text)))
 	switch {
 	case !errors.Is(parseErr, signedfile.ErrOtherFormat):
 		return valueSignatures{unreadable: fmt.Sprintf("can't read the signature in %s, because %v", name, parseErr)}
 	case format.Name != "":
 		return valueSignatures{unreadable: fmt.Sprintf("%s contains %s that is damaged", name, format.Name)}
+	case jwtErr == nil:
+		return valueSignatures{jwt: token}
 	case decodeErr != nil:
 		return valueSignatures{bare: transitcmd.IsSignature(file)}
 	}
 	return valueSignatures{bare: bytes.HasPrefix(bytes.TrimSpace(text), []byte("vault:v"))}
 }
 
-func (v valueSignatures) found() bool { return v.bare || len(v.extracted) != 0 }
+func (v valueSignatures) found() bool { return v.bare || len(v.extracted) != 0 || v.jwt != nil }
+
+// signedForms returns the inputs from which a transit key may have signed a JWT: its signing input, and the digest
+// that a caller sends with prehashed.
+func signedForms(token *jose.Token) [][]byte {
+	hash := token.Header.Alg.Hash()
+	if hash == 0 {
+		return [][]byte{token.SigningInput}
+	}
+
+	digest := hash.New()
+	digest.Write(token.SigningInput)
+	return [][]byte{token.SigningInput, digest.Sum(nil)}
+}

@@ -14,6 +14,9 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
+const transitTokenHint = "if a transit key signed the token, find its record with: " +
+	"signet audit search --key KEY --value-file FILE"
+
 func newJWTStatusCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status ISSUER [TOKEN|FILE|-]", Short: "show a token's state and history, and whether Signet issued it", Args: TokenArgs("ISSUER"),
@@ -53,6 +56,9 @@ The exit code tells you where the token came from:
 		out, err := j.Status(ctx, args[0], req, func(p wire.JWTStatusProgress) {
 			note(fmt.Sprintf("%s the audit logs: %d of %d records", cli.Printable(p.Pass), p.Read, p.Of), 0, 0)
 		})
+		if cli.CodeOf(err) == wire.IssuerNotFound {
+			return cli.WithHints(err, append(cli.Hints(err), transitTokenHint)...)
+		}
 		if err == nil {
 			err = c.Print(out, statusTable(out))
 		}
@@ -65,6 +71,10 @@ The exit code tells you where the token came from:
 
 // concludeStatus names the next step, and returns the error that sets the exit code.
 func concludeStatus(c *cli.Env, issuer string, s wire.JWTStatus) error {
+	if s.Reason == wire.ReasonUnknownKey && s.KID == "" && s.Origin != wire.JWTOriginIssued {
+		c.Note("hint: " + transitTokenHint)
+	}
+
 	switch {
 	case s.Origin == wire.JWTOriginNeverIssued && s.Reason == wire.ReasonKeyCompromised:
 		c.Note("the key is already marked as compromised; " +
