@@ -98,6 +98,28 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		signet(c.args, "box", typedIn, 0)
 	}
 
+	// A destroyed version that is marked as compromised stays destroyed.
+	for _, args := range []string{
+		"key create gone --type ed25519", "key rotate gone",
+		"key state gone 1 retired --yes", "key state gone 1 destroyed --yes",
+		"issuer create past --outbound --issuer gone", "issuer rotate past", "issuer activate past",
+		"issuer state past 1 retired --yes", "issuer state past 1 destroyed --yes",
+	} {
+		signet(args, "", typedIn, 0)
+	}
+	for _, c := range []struct{ mark, name, read string }{
+		{"key state gone 1 compromised", "gone", "key read gone"},
+		{"issuer compromise past 1", "past", "issuer read past"},
+	} {
+		question, _, _ := strings.Cut(signet(c.mark, c.name, typedIn, 0), "to continue")
+		if !strings.Contains(question, "stays destroyed") {
+			t.Errorf("signet %s asks: %s", c.mark, question)
+		}
+		if screen := signet(c.read, "", typedIn, 0); !strings.Contains(screen, "destroyed, compromised") {
+			t.Errorf("signet %s doesn't show the compromise: %s", c.read, screen)
+		}
+	}
+
 	if screen := signet("operator rekey --no-verify", "no", typedIn, cli.ExitUsage); !strings.Contains(screen, "permanently") {
 		t.Errorf("a rekey doesn't say what it replaces: %s", screen)
 	}

@@ -16,13 +16,22 @@ const MaxInput = (32<<20 - 64<<10) / 4 * 3
 
 // ReadText is like ReadInput, but converts the content to UTF-8 without a byte order mark.
 func (c *Env) ReadText(name string, limit int64) ([]byte, error) {
-	raw, err := c.ReadInput(name, limit)
+	in, err := c.OpenInput(name)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return in.readText(limit)
+}
+
+func (in *Input) readText(limit int64) ([]byte, error) {
+	raw, err := in.ReadAtMost(limit)
 	if err != nil {
 		return nil, err
 	}
 	text, err := savedtext.Decode(raw)
 	if err != nil {
-		return nil, UsageError(fmt.Sprintf("read %s: %v", InputName(name), err), "")
+		return nil, UsageError(fmt.Sprintf("read %s: %v", InputName(in.name), err), "")
 	}
 	return text, nil
 }

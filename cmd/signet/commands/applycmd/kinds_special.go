@@ -68,6 +68,11 @@ func completeKey(o *object, s settings) error {
 	if s.text("type") == wire.KeyHMAC {
 		s.setDefault("key_size", 32)
 	}
+
+	signsJWTs := !keyfile.Symmetric(s.text("type")) && isZero(s["derived"])
+	if !isZero(s["public_jwks"]) && !signsJWTs {
+		return &fault{"public_jwks", "needs a key that can sign JWTs, but this key is symmetric or derived"}
+	}
 	return checkDeviceRotation(s, "auto_rotate_period")
 }
 

@@ -87,6 +87,21 @@ func stateEffect(ctx context.Context, j client.JWT, issuer, kid, state string) s
 	return ""
 }
 
+const staysDestroyed = "it stays destroyed, and nobody can import its key again"
+
+// compromiseEffect describes what happens when a key version is marked as compromised.
+func compromiseEffect(ctx context.Context, j client.JWT, name, kid string) string {
+	issuer, _ := j.ReadIssuer(ctx, name) // a person who may not read the issuer gets the server's warnings
+	effect := "this permanently invalidates every token that " + cli.Printable(name) + " signed with this kid"
+
+	at := slices.IndexFunc(issuer.Versions, hasKID(kid))
+	if at >= 0 && issuer.Versions[at].State == wire.StateDestroyed {
+		effect = fmt.Sprintf("this permanently marks version %d of the issuer %q as compromised\n%s",
+			issuer.Versions[at].Version, name, staysDestroyed)
+	}
+	return effect + deviceCompromiseEffect(issuer, kid)
+}
+
 // revokedBy describes what a request revokes.
 func revokedBy(req wire.JWTRevokeRequest) string {
 	var tokens string

@@ -330,7 +330,8 @@ func issuerTable(c *cli.Env, i wire.IssuerData) func(io.Writer) error {
 		}
 		rows := []cli.Row{{"VERSION", "CREATED", "STATE", "KID"}}
 		for _, v := range i.Versions {
-			rows = append(rows, cli.Row{v.Version, v.CreationTime, v.State, v.KID + versionRemarks(i, v)})
+			state := cli.VersionState(v.State, !v.CompromiseTime.IsZero())
+			rows = append(rows, cli.Row{v.Version, v.CreationTime, state, v.KID + versionRemarks(i, v)})
 		}
 		return cli.Columns(rows...)(w)
 	}

@@ -80,8 +80,7 @@ func signingDevice(issuer wire.IssuerData) string {
 }
 
 // deviceCompromiseEffect returns the lines that the prompt for a compromise adds for an issuer with device keys.
-func deviceCompromiseEffect(ctx context.Context, j client.JWT, name, kid string) string {
-	issuer, _ := j.ReadIssuer(ctx, name) // a person who may not read the issuer gets the server's warnings
+func deviceCompromiseEffect(issuer wire.IssuerData, kid string) string {
 	effect := devicecmd.Remains(deviceOf(issuer, hasKID(kid)))
 
 	signs := slices.ContainsFunc(issuer.Versions, func(v wire.IssuerVersion) bool {

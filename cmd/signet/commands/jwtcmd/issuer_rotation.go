@@ -242,6 +242,9 @@ Signet can't generate keys in an HSM. Unless a version is pending, an issuer
 with a device key stops signing until you adopt the next key with
 "signet issuer rotate".
 
+You can also mark a destroyed version, in case a copy of its key has leaked. It
+stays destroyed, and nobody can import its key again.
+
 --dry-run shows the impact without changing anything. It also requires the sudo
 capability.` + kidHelp,
 		Example: "  signet issuer compromise acme 1vn0... --dry-run\n  signet issuer compromise acme 1vn0... --yes",
@@ -259,9 +262,7 @@ capability.` + kidHelp,
 		}
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		if !*dry && !*yes {
-			effect := "this permanently invalidates every token that " + cli.Printable(args[0]) + " signed with this kid" +
-				deviceCompromiseEffect(ctx, j, args[0], kid)
-			if err := c.Confirm(ctx, effect, args[0]); err != nil {
+			if err := c.Confirm(ctx, compromiseEffect(ctx, j, args[0], kid), args[0]); err != nil {
 				return err
 			}
 		}
@@ -269,9 +270,12 @@ capability.` + kidHelp,
 		if err != nil {
 			return err
 		}
-		if *dry {
+		switch {
+		case *dry:
 			c.Announce("this is a dry run, so nothing was changed")
-		} else {
+		case data.State == wire.StateDestroyed:
+			c.Announce("marked version %d of the issuer %q as compromised; %s", data.Version, args[0], staysDestroyed)
+		default:
 			c.Announce("marked version %d of the issuer %q as compromised", data.Version, args[0])
 		}
 		return c.Print(data, compromiseTable(data, time.Now()))
@@ -303,7 +307,7 @@ func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error
 	rows := []cli.Row{
 		{"given up", !d.DryRun},
 		{"version", fmt.Sprintf("%d, %s", d.Version, d.KID)},
-		{"state", d.State},
+		{"state", cli.VersionState(d.State, !d.DryRun)},
 		{"signed since", at(d.SignedSince, "never")},
 		{"signed until", at(d.SignedUntil, "never")},
 		{"its tokens end by", at(d.TokensEnd, "there are none")},

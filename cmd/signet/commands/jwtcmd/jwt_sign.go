@@ -2,7 +2,6 @@ package jwtcmd
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -11,13 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
-
-// maxClaims is the maximum size of a claims file, in bytes.
-const maxClaims = 64 << 10
 
 // jwtSignFlags are the flags of signet jwt sign.
 type jwtSignFlags struct {
@@ -120,16 +115,15 @@ func parseContext(c *cli.Env, pairs []string) (out map[string]string, err error)
 func (f *claimFlags) claimsJSON(c *cli.Env) (jsontext.Value, error) {
 	out := []byte{'{'}
 	if f.file != "" {
-		raw, err := c.ReadText(f.file, maxClaims)
+		in, err := c.OpenInput(f.file)
 		if err != nil {
 			return nil, err
 		}
-		raw = bytes.TrimSpace(raw)
-		if mistake := cmp.Or(savedtext.DescribeJSONError(raw), savedtext.DescribeDuplicateName(raw)); mistake != "" {
-			return nil, cli.UsageError(cli.InputName(f.file)+", "+mistake, "write the claims as one JSON object")
-		}
-		if raw[0] != '{' {
-			return nil, cli.UsageError(cli.InputName(f.file)+" must contain exactly one JSON object", "")
+		defer in.Close()
+
+		raw, err := in.ReadClaims()
+		if err != nil {
+			return nil, err
 		}
 		out = bytes.TrimSpace(raw[:len(raw)-1])
 	}

@@ -2,7 +2,6 @@ package jwtcmd
 
 import (
 	"context"
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -26,7 +25,7 @@ func profileOverlay(p wire.Profile) []cli.Setting {
 			encrypted += ", with the transit key " + p.Encrypt.TransitKey.Value
 		}
 	}
-	forced, header := &forcedFlag{noun: "claim"}, &forcedFlag{noun: "member"}
+	forced, header := &cli.JSONFieldsFlag{Noun: "claim"}, &cli.JSONFieldsFlag{Noun: "member"}
 	overlay := []cli.Setting{
 		{Name: "typ", Label: "typ"},
 		{Name: "ttl", Label: "ttl", Zero: "0s"},
@@ -37,7 +36,8 @@ func profileOverlay(p wire.Profile) []cli.Setting {
 		{Name: "scopes", Flag: "scope", Arg: "scope", Commas: true, Zero: "none"},
 		{
 			Name: "claims.forced", Flag: "force", Help: "set this `claim=JSON` in every token (repeatable)",
-			Value: forced, Read: forced.read, Label: "forced claims", Text: forcedText(p.Claims.Forced), Zero: "none",
+			Value: forced, Read: readFields(forced),
+			Label: "forced claims", Text: forcedText(p.Claims.Forced), Zero: "none",
 		},
 		{Name: "claims.required", Flag: "require", Arg: "claim", Commas: true, Label: "required claims", Zero: "none"},
 		{Name: "claims.allowed", Flag: "allow", Arg: "claim", Commas: true, Label: "allowed claims", Zero: allowed},
@@ -55,7 +55,7 @@ func profileOverlay(p wire.Profile) []cli.Setting {
 		{Name: "backdate"},
 		{Name: "scope_format", Arg: "format", Piped: row("scope format", p.ScopeFormat.Value)},
 		{
-			Name: "header", Value: header, Read: header.read, Text: forcedText(p.Header),
+			Name: "header", Value: header, Read: readFields(header), Text: forcedText(p.Header),
 			Help: "add this `field=JSON` to the token's header; for x5t, x5t#S256, " +
 				"and x5c, true takes the value from the key's certificate (repeatable)",
 		},
@@ -83,30 +83,7 @@ func forcedText(forced map[string]jsontext.Value) string {
 	return strings.Join(pairs, ", ")
 }
 
-// forcedFlag is a repeatable flag that collects a profile's forced claims or header members, each given as NAME=JSON.
-type forcedFlag struct {
-	cli.Repeatable
-	values map[string]jsontext.Value
-	noun   string
+// readFields returns the Read function of a setting that has the flag f.
+func readFields(f *cli.JSONFieldsFlag) func(context.Context, cli.FlagInput) (any, error) {
+	return func(context.Context, cli.FlagInput) (any, error) { return f.Values, nil }
 }
-
-func (f *forcedFlag) String() string { return "" }
-
-func (f *forcedFlag) Set(text string) error {
-	name, value, ok := strings.Cut(text, "=")
-	if v := jsontext.Value(value); !ok || name == "" || !v.IsValid() {
-		return errors.New("must have the form " + f.Type() + `, such as n=1 or tenant='"acme"'`)
-	}
-	if f.values == nil {
-		f.values = map[string]jsontext.Value{}
-	}
-	if _, twice := f.values[name]; twice {
-		return errors.New("the " + f.noun + " is given twice")
-	}
-	f.values[name] = jsontext.Value(value)
-	return nil
-}
-
-func (f *forcedFlag) Type() string { return f.noun + "=JSON" }
-
-func (f *forcedFlag) read(context.Context, cli.FlagInput) (any, error) { return f.values, nil }

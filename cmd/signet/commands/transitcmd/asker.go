@@ -1,12 +1,8 @@
 package transitcmd
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 
-	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -22,9 +18,4 @@ func AskFlags(c *cli.Env, cmd *cobra.Command) *Asker {
 	cmd.Flags().Var(cli.NonEmptyFlag{To: &a.Reason}, "ask",
 		"ask the key's approvers with this `reason`, and wait for their approval")
 	return a
-}
-
-// Sign signs req once the key's approvers have approved its digest.
-func (a Asker) Sign(ctx context.Context, t client.Transit, key string, req wire.SignRequest) (wire.SignData, error) {
-	return askAndSign(ctx, a.c, t, key, a.Reason, req)
 }

@@ -155,6 +155,9 @@ func (f saltFlag) Set(text string) error {
 
 func (f saltFlag) Type() string { return "length" }
 
+// mountOf returns the value of the flag that MountFlag added to cmd.
+func mountOf(cmd *cobra.Command) string { return cmd.Flag("mount").Value.String() }
+
 // MountFlag adds --mount to cmd.
 func MountFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("mount", "transit", "`path` of the transit engine that contains the keys")

@@ -45,7 +45,7 @@ func onKey(c *cli.Env, cmd *cobra.Command, done func(wire.KeyData) string, do fu
 		if err != nil {
 			return err
 		}
-		return printChangedKey(c, key, done(key))
+		return printChangedKey(c, cmd, key, done(key))
 	})
 }
 
@@ -154,7 +154,8 @@ with "signet key import-version".`}
 func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "config NAME", Short: "change the settings of a key",
-		Example: "  signet key config web --min-decryption-version 2\n  signet key config web --deletion-allowed",
+		Example: "  signet key config web --min-decryption-version 2\n  signet key config web --deletion-allowed\n" +
+			"  signet key config tokens --public-jwks",
 	}
 	var req wire.KeyConfigRequest
 	apply := keyFlags(c, cmd, &req, &req.KeyLabels, []cli.Setting{
@@ -179,6 +180,10 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 		}
 
 		key, err := t.ConfigureKey(ctx, name, req)
+		if err == nil && req.PublicJWKS.Value && !key.PublicJWKS {
+			return key, needsRelease08("publish a key's JWKS; it ignored --public-jwks, but applied any other settings")
+		}
+
 		setsOnlyLeadTime := req.RotationLeadTime.Value > 0 && !req.LatestIsSigning.Set
 		if err == nil && setsOnlyLeadTime && key.SupportsSigning && !key.LatestIsSigning {
 			c.Note("if Vault clients such as cosign or Dex use this key, also set --latest-is-signing; " +

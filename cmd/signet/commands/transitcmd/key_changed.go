@@ -3,6 +3,8 @@ package transitcmd
 import (
 	"fmt"
 
+	"github.com/spf13/cobra"
+
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -13,11 +15,11 @@ func showsTableToPerson(c *cli.Env) bool {
 }
 
 // printChangedKey prints a key after a write. At a terminal, it first says what was done.
-func printChangedKey(c *cli.Env, key wire.KeyData, done string) error {
+func printChangedKey(c *cli.Env, cmd *cobra.Command, key wire.KeyData, done string) error {
 	if showsTableToPerson(c) {
 		c.Note(cli.Printable(done))
 	}
-	return c.Print(key, keyTable(key))
+	return c.Print(key, keyTable(key, mountOf(cmd)))
 }
 
 // saying returns a function that puts a key's name into format.

@@ -36,7 +36,7 @@ func addAdoption(c *cli.Env, cmd *cobra.Command) *devicecmd.Adoption {
 
 // adopt confirms an adoption, has write send it, and prints the result.
 func adopt(
-	ctx context.Context, adoption *devicecmd.Adoption, label *importLabel, name string,
+	ctx context.Context, cmd *cobra.Command, adoption *devicecmd.Adoption, label *importLabel, name string,
 	write func(kid wire.String) (wire.KeyData, error),
 ) error {
 	if err := adoption.Confirm(ctx, "key", name); err != nil {
@@ -50,7 +50,7 @@ func adopt(
 	if err != nil {
 		return adoption.Explain(ctx, err)
 	}
-	return adoption.Print(key, key.Adoption, keyTable(key))
+	return adoption.Print(key, key.Adoption, keyTable(key, mountOf(cmd)))
 }
 
 // deviceOfKey returns a key's device, for a prompt. It returns "" if the key can't be read.

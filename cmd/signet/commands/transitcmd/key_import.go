@@ -84,7 +84,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		}
 
 		if adoption.Requested() {
-			return adopt(ctx, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
+			return adopt(ctx, cmd, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
 				return t.ImportKey(ctx, args[0], wire.KeyImportRequest{
 					Type:      req.Type,
 					Device:    adoption.Device,
@@ -114,10 +114,10 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 			return err
 		}
 		if *public {
-			return printChangedKey(c, key, "imported the public key into "+key.Name)
+			return printChangedKey(c, cmd, key, "imported the public key into "+key.Name)
 		}
 		keyfile.NoteImported(c, args[1])
-		return c.Print(key, keyTable(key))
+		return c.Print(key, keyTable(key, mountOf(cmd)))
 	})
 }
 
@@ -142,7 +142,7 @@ version, or to the one in --key-version.
 	version := cmd.Flags().Int("key-version", 0, "add the private key to version `N`, which has only a public key")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		if adoption.Requested() {
-			return adopt(ctx, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
+			return adopt(ctx, cmd, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
 				return t.ImportVersion(ctx, args[0], wire.KeyImportVersionRequest{
 					Device:    adoption.Device,
 					DeviceKey: adoption.Key,
@@ -189,9 +189,9 @@ version, or to the one in --key-version.
 			return err
 		}
 		if *public {
-			return printChangedKey(c, key, "imported the public key into "+key.Name)
+			return printChangedKey(c, cmd, key, "imported the public key into "+key.Name)
 		}
 		keyfile.NoteImported(c, args[1])
-		return c.Print(key, keyTable(key))
+		return c.Print(key, keyTable(key, mountOf(cmd)))
 	})
 }

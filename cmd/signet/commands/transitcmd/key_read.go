@@ -28,18 +28,33 @@ func newKeyReadCommand(c *cli.Env) *cobra.Command {
 		Long: `Shows a key and its newest 100 versions. With --public, prints only the public
 key, in PEM format. With --ssh, prints it as a line for authorized_keys. The
 ENCRYPTIONS column, for keys that have an encryption limit, is an upper bound,
-because nodes reserve encryptions in blocks before they use them.`,
+because nodes reserve encryptions in blocks before they use them.
+
+With --jwks, prints the key's JWKS, which has the public keys of all versions
+that verifiers should trust. To publish it at a URL that needs no token, run
+"signet key config NAME --public-jwks".`,
 	}
 	public := cmd.Flags().Bool("public", false, "print the public key only")
 	openSSH := cmd.Flags().Bool("ssh", false, "print the public key only, in OpenSSH format")
 	version := cmd.Flags().Int("key-version", 0, "show only version `N` (default with --public: the signing version)")
 	keyContext := cmd.Flags().String("context", "", "with --public: show the derived public key for this context `text`")
 	all := cmd.Flags().Bool("all-versions", false, "show all versions")
+	jwks := cmd.Flags().Bool("jwks", false, "print the public keys of the published versions as a JWKS")
+	var alg string
+	algFlag(cmd, &alg, "with --jwks: state this `algorithm` in each JWK, such as RS256")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		var key wire.KeyData
 		var err error
 		*public = *public || *openSSH
+		selector := firstGiven(cmd, "public", "ssh", "key-version", "context", "all-versions")
 		switch {
+		case *jwks && selector != "":
+			return cli.UsageError("--"+selector+" can't be used with --jwks, which prints all published versions",
+				"omit one of the two flags")
+		case *jwks:
+			return printJWKS(ctx, c, t, args[0], alg)
+		case alg != "":
+			return cli.Usage(cmd, "--alg requires --jwks")
 		case *version < 0:
 			return cli.Usage(cmd, "--key-version must not be negative")
 		case *all && (*public || *version != 0):
@@ -58,7 +73,7 @@ because nodes reserve encryptions in blocks before they use them.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(key, keyTable(key))
+		return c.Print(key, keyTable(key, mountOf(cmd)))
 	})
 }
 
@@ -140,10 +155,25 @@ func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name stri
 	if opts.Context != "" && !key.Derived {
 		c.Note("warning: --context has no effect: the key is not derived")
 	}
-	if v.State == wire.StateCompromised {
-		c.Note(fmt.Sprintf("warning: version %d is compromised, so don't trust its signatures", version))
+	if reason := whyUnpublished(key, version); reason != "" {
+		c.Note(fmt.Sprintf("warning: version %d is %s, so don't trust its signatures", version, cli.Printable(reason)))
 	}
 	return c.Print(out, verbatim(out.PublicKey))
+}
+
+// whyUnpublished says what keeps a version of a signing key from being offered for verification, or returns "".
+func whyUnpublished(key wire.KeyData, version int) string {
+	number := strconv.Itoa(version)
+	state := cmp.Or(key.Keys[number].State, wire.StateActive)
+	switch {
+	case wire.IsPublished(state, version, key.MinDecryptionVersion):
+		return ""
+	case key.VersionInfo[number].Compromised:
+		return wire.StateCompromised
+	case wire.IsPublished(state, version, 0):
+		return "below the key's min decryption version"
+	}
+	return state
 }
 
 // readOneVersion reads a key with the version that opts selects, and returns that version's number.

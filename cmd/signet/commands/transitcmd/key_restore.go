@@ -47,6 +47,6 @@ restored earlier. The command never overwrites a key.`,
 		if err != nil {
 			return err
 		}
-		return printChangedKey(c, key, "restored key "+key.Name+"; test it and save a cluster backup before you delete the original")
+		return printChangedKey(c, cmd, key, "restored key "+key.Name+"; test it and save a cluster backup before you delete the original")
 	})
 }

@@ -1,6 +1,7 @@
 package transitcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -30,6 +31,9 @@ If the latest version can't sign, Signet doesn't fall back to an older one.
 Rotate the key to get a new version. If you mark the version in use as
 compromised, the next version replaces it without waiting for the lead time.
 
+If a copy of a destroyed version's key has leaked, you can still mark that
+version as compromised. It stays destroyed, and nobody can import its key again.
+
 For a key in an HSM, a state applies only to Signet. The key remains in the
 device until you delete it with the vendor's tool.
 
@@ -52,6 +56,9 @@ shows the version's last use and asks you to confirm these states.`,
 			if effect == "" {
 				return ""
 			}
+			if state == wire.StateCompromised && mayReportLeak(ctx, t, args[0], int(version)) {
+				effect = "this permanently marks " + subject + " as compromised\n" + staysDestroyed
+			}
 			effect += devicecmd.Remains(deviceOfVersion(ctx, t, args[0], int(version)))
 			return effect + currentVersionWarning(ctx, t, args[0], int(version)) +
 				versionsLastUse(ctx, c, cmd, args[0], int(version), int(version))
@@ -62,13 +69,38 @@ shows the version's last use and asks you to confirm these states.`,
 
 		key, err := t.SetKeyVersionState(ctx, args[0], int(version), args[2], *reason)
 		if cli.CodeOf(err) == wire.BadTransition {
-			return withStateHints(err, args, cmd.Flag("mount").Value.String())
+			if state == wire.StateCompromised && mayReportLeak(ctx, t, args[0], int(version)) {
+				return cli.WithHints(err, "from Signet 0.8.0, the server can mark a destroyed version as compromised")
+			}
+			return withStateHints(err, args, mountOf(cmd))
 		}
 		if err != nil {
 			return err
 		}
-		return printChangedKey(c, key, subject+" is now "+state)
+
+		// The table would only say that the version is destroyed, so scripts get this note too.
+		if state == wire.StateCompromised && isDestroyed(key, int(version)) {
+			c.Note("marked " + subject + " as compromised; " + staysDestroyed)
+			return c.Print(key, keyTable(key, mountOf(cmd)))
+		}
+		return printChangedKey(c, cmd, key, subject+" is now "+state)
 	})
+}
+
+const staysDestroyed = "it stays destroyed, and nobody can import its key again"
+
+// isDestroyed reads the state of a symmetric or an asymmetric key's version.
+func isDestroyed(key wire.KeyData, version int) bool {
+	number := strconv.Itoa(version)
+	return cmp.Or(key.Keys[number].State, key.VersionStates[number]) == wire.StateDestroyed
+}
+
+// mayReportLeak reports whether a version is destroyed, but not yet marked as compromised. It returns false if the
+// user can't read the key.
+func mayReportLeak(ctx context.Context, t client.Transit, name string, version int) bool {
+	key, err := t.ReadKeyVersion(ctx, name, version)
+	info := key.VersionInfo[strconv.Itoa(version)]
+	return err == nil && isDestroyed(key, version) && !info.Compromised && !info.Lost
 }
 
 // permanentEffect says what is lost when a version enters a state. It returns "" if the change can be undone.

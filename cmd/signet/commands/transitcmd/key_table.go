@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 )
 
-func keyTable(key wire.KeyData) func(io.Writer) error {
+func keyTable(key wire.KeyData, mount string) func(io.Writer) error {
 	return func(w io.Writer) error {
 		rows := []cli.Row{
 			{"name", key.Name},
@@ -57,6 +57,9 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 		rows = append(rows, approvalcmd.RuleRows("approval ", key.ApprovalRule)...)
 		if key.Device != "" {
 			rows = append(rows, cli.Row{"device", key.Device})
+		}
+		if key.PublicJWKS {
+			rows = append(rows, cli.Row{"public jwks", true}, cli.Row{"jwks url", publicJWKSURL(mount, key.Name)})
 		}
 		err := cli.Columns(rows...)(w)
 		if err != nil {
@@ -109,7 +112,7 @@ func versionRows(key wire.KeyData) []cli.Row {
 		if v.PublicOnly {
 			v.State += ", public key only"
 		}
-		row := cli.Row{name, v.CreationTime, v.State, v.KID}
+		row := cli.Row{name, v.CreationTime, cli.VersionState(v.State, key.VersionInfo[name].Compromised), v.KID}
 		if labeled {
 			row = append(row, v.JWTKID)
 		}

@@ -1,6 +1,7 @@
 package transitcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"strings"
@@ -14,7 +15,7 @@ import (
 
 func newSignCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "sign KEY FILE|-", Short: "sign a file or stdin",
+		Use: "sign KEY FILE|-", Short: "sign a file or stdin, or sign claims as a JWT",
 		Long: `Signs a file, or stdin with -, and prints the signature. With an ECDSA or RSA
 key, the file can have any size: if it is larger than 24 MiB, the command hashes
 it locally and sends only the hash.
@@ -25,8 +26,15 @@ use --encoding der, which writes the signature's bytes. For cosign, use
 
 If the key has an approval rule, add --ask. The command then asks for approval
 of the file's digest, prints a link for the approvers, waits, and signs. This
-also needs the read capability on the key.`,
-		Example: "  signet sign web release.tar\n  signet sign web release.tar --encoding der --out release.sig",
+also needs the read capability on the key.
+
+With --jwt, the file is a JSON object of claims, and the command prints a JWT.
+It removes the white space between the values, and adds no claims, so set exp
+yourself. Signet sets alg and kid in the header, and typ is JWT by default. With
+--ask, the approvers see the digest of the token without its signature.`,
+		Example: `  signet sign web release.tar
+  signet sign web release.tar --encoding der --out release.sig
+  signet sign tokens claims.json --jwt --alg RS256 --header 'typ="at+jwt"'`,
 	}
 	var req wire.SignRequest
 	signFlags(cmd, &req.SignOptions)
@@ -36,8 +44,20 @@ also needs the read capability on the key.`,
 	cmd.Flags().Var(cli.ChoiceFlag{To: &encoding, Choices: []string{encodingVault, encodingBase64, encodingDER}}, "encoding",
 		"`form` of the signature: vault (with a version prefix), base64, or der (binary)")
 	asker := AskFlags(c, cmd)
-	cmd.PreRunE = func(*cobra.Command, []string) error { return checkEncoding(dest, encoding, req.MarshalingAlgorithm) }
+	jwt := addJWTFlags(cmd)
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		return cmp.Or(jwt.check(cmd), checkEncoding(dest, encoding, req.MarshalingAlgorithm))
+	}
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
+		if asker.Reason != "" { // don't waste an approval on a signature that can't be saved
+			if err := dest.check(); err != nil {
+				return result{}, err
+			}
+		}
+		if jwt.wanted {
+			return dest.save(jwt.sign(ctx, t, key, req.KeyVersion, in, asker))
+		}
+
 		input, explain, err := readToSign(ctx, t, key, in, &req.SignOptions)
 		if err != nil {
 			return result{}, err
@@ -46,7 +66,7 @@ also needs the read capability on the key.`,
 		var out wire.SignData
 		if asker.Reason == "" {
 			out, err = t.Sign(ctx, key, req)
-		} else if err = dest.check(); err == nil { // don't waste an approval on a signature that can't be saved
+		} else {
 			out, err = asker.Sign(ctx, t, key, req)
 		}
 		if err != nil {

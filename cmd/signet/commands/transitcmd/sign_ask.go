@@ -12,30 +12,41 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 )
 
-// askAndSign signs req once the key's approvers have approved its digest.
-func askAndSign(
-	ctx context.Context, c *cli.Env, t client.Transit, name, reason string, req wire.SignRequest,
-) (out wire.SignData, err error) {
+// Sign signs req once the key's approvers have approved its digest.
+func (a Asker) Sign(ctx context.Context, t client.Transit, name string, req wire.SignRequest) (wire.SignData, error) {
 	key, err := t.ReadKey(ctx, name)
 	if err != nil {
-		return out, err
+		return wire.SignData{}, err
 	}
 	if key.ApprovalRule == nil {
-		c.Note("warning: the key " + name + " has no approval rule, so no approval was requested")
+		a.noteNoRule(name)
 		return t.Sign(ctx, name, req)
 	}
+
+	if !req.KeyVersion.Set { // the key may rotate during the wait
+		req.KeyVersion = wire.IntOf(cmp.Or(key.DefaultVersion, key.LatestVersion))
+	}
+	return a.signWhenApproved(ctx, t, key, req, func() (wire.SignData, error) { return t.Sign(ctx, name, req) })
+}
+
+func (a Asker) noteNoRule(name string) {
+	a.c.Note("warning: the key " + name + " has no approval rule, so no approval was requested")
+}
+
+// signWhenApproved asks for approval of the digest and key version of req, and then calls sign.
+func (a Asker) signWhenApproved(
+	ctx context.Context, t client.Transit, key wire.KeyData, req wire.SignRequest, sign func() (wire.SignData, error),
+) (out wire.SignData, err error) {
 	digest, err := signedDigest(key, req)
 	if err != nil {
 		return out, err
 	}
-	if !req.KeyVersion.Set { // the key may rotate during the wait
-		req.KeyVersion = wire.IntOf(cmp.Or(key.DefaultVersion, key.LatestVersion))
-	}
-	ask := approvalcmd.Ask{Key: name}
-	ask.Reason, ask.Digests, ask.KeyVersion = wire.StringOf(reason), []string{digest}, req.KeyVersion
-	err = approvalcmd.Run(ctx, c, t, []approvalcmd.Ask{ask}, func() error {
-		return approvalcmd.Retry(ctx, c, func() (err error) {
-			out, err = t.Sign(ctx, name, req)
+
+	ask := approvalcmd.Ask{Key: key.Name}
+	ask.Reason, ask.Digests, ask.KeyVersion = wire.StringOf(a.Reason), []string{digest}, req.KeyVersion
+	err = approvalcmd.Run(ctx, a.c, t, []approvalcmd.Ask{ask}, func() error {
+		return approvalcmd.Retry(ctx, a.c, func() (err error) {
+			out, err = sign()
 			return err
 		})
 	})
