@@ -115,7 +115,7 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		if !strings.Contains(question, "stays destroyed") {
 			t.Errorf("signet %s asks: %s", c.mark, question)
 		}
-		if screen := signet(c.read, "", typedIn, 0); !strings.Contains(screen, "destroyed, compromised") {
+		if screen := signet(c.read, "", typedIn, 0); !strings.Contains(screen, "destroyed (compromised)") {
 			t.Errorf("signet %s doesn't show the compromise: %s", c.read, screen)
 		}
 	}

@@ -219,6 +219,11 @@ func hintsForResponse(err *client.Error) []string {
 				"checking other tokens or policies also needs sudo on that path, or read on each policy",
 			}
 		}
+		if k := parseKeyPath(err.Path); k.verb == "keys" && k.rest == "jwks" { // the rule for the key grants its JWKS
+			ofKey := *err
+			ofKey.Path = strings.TrimSuffix(err.Path, "/jwks")
+			err = &ofKey
+		}
 		needs := fmt.Sprintf("this needs the capability %s on the path %q", capability(err), err.Path)
 		if issuer, profile := parseIssuerPath(err.Path); err.Method == http.MethodDelete && (parseKeyPath(err.Path).verb == "keys" || issuer != "" && profile == "") {
 			needs += ", and sudo for a grace period of less than seven days"

@@ -12,5 +12,5 @@ func VersionState(state string, compromised bool) any {
 	if !compromised || strings.HasPrefix(state, wire.StateCompromised) {
 		return state
 	}
-	return Variant{Piped: state, Terminal: state + ", " + wire.StateCompromised}
+	return Variant{Piped: state, Terminal: state + " (compromised)"}
 }
