@@ -15,8 +15,7 @@ const isMarked = (version) => version.state === "compromised" || !!(version.comp
 export const canCompromise = (version) => !isMarked(version) && !version.lost;
 
 export const StaysDestroyed = ({ version }) => html`
-  Version ${version} stays destroyed. Signet records that its key has leaked,
-  ${" "}and <b>rejects any import of that key</b>.`;
+  Version ${version} stays destroyed. Signet records that its key has leaked.`;
 
 /**
  * Holds the open dialog and the result of the last change. dialog(at, body, done) gives an ActionDialog

@@ -32,7 +32,7 @@ Rotate the key to get a new version. If you mark the version in use as
 compromised, the next version replaces it without waiting for the lead time.
 
 If a copy of a destroyed version's key has leaked, you can still mark that
-version as compromised. It stays destroyed, and nobody can import its key again.
+version as compromised. It stays destroyed, and Signet records the leak.
 
 For a key in an HSM, a state applies only to Signet. The key remains in the
 device until you delete it with the vendor's tool.
@@ -87,7 +87,7 @@ shows the version's last use and asks you to confirm these states.`,
 	})
 }
 
-const staysDestroyed = "it stays destroyed, and nobody can import its key again"
+const staysDestroyed = "it stays destroyed, and Signet records that its key has leaked"
 
 // isDestroyed reads the state of a symmetric or an asymmetric key's version.
 func isDestroyed(key wire.KeyData, version int) bool {
