@@ -96,6 +96,7 @@ func TestDetailsEqualReads(t *testing.T) {
 			if _, counts := got["ttl"]; counts { // it counts down between the two requests
 				want["ttl"] = got["ttl"]
 			}
+			delete(want, "descendants") // counting them for a whole page would be too expensive
 			if list+"/"+name == "team/pay/keys/b" {
 				version := want["keys"].(map[string]any)["1"].(map[string]any)
 				delete(version, "public_key")

@@ -106,11 +106,36 @@ func (t Token) RevokeOrphan(ctx context.Context, token Secret) error {
 	})
 }
 
+// RevokeOrphanAccessor is like RevokeOrphan for the token with the given accessor. A server of release 0.7.0 or
+// earlier rejects the request, and revokes nothing.
+func (t Token) RevokeOrphanAccessor(ctx context.Context, accessor string) error {
+	return t.c.run(ctx, call{
+		method:  http.MethodPut,
+		path:    "auth/token/revoke-orphan",
+		mutates: true,
+		body:    wire.RevokeOrphanRequest{Accessor: accessor},
+	})
+}
+
+// CountPath counts the tokens that RevokePath would revoke. It requires the read and sudo capabilities.
+func (t Token) CountPath(ctx context.Context, path string) (wire.PathTokens, error) {
+	path, err := revokePrefixPath(path)
+	if err != nil {
+		return wire.PathTokens{}, err
+	}
+	return fetch[wire.PathTokens](ctx, t.c, call{method: http.MethodGet, path: path})
+}
+
+func revokePrefixPath(prefix string) (string, error) {
+	prefix = strings.TrimPrefix(strings.Trim(prefix, "/"), "v1/")
+	return join("sys/leases/revoke-prefix", strings.Split(prefix, "/")...)
+}
+
 // RevokePath revokes the tokens that were issued at or below a path, such as "auth/approle/login" or
 // "auth/token/create/ROLE", and their children. Batch tokens of logins end too. It returns the number of
 // service tokens revoked, and requires sudo.
 func (t Token) RevokePath(ctx context.Context, path string) (int, error) {
-	path, err := join("sys/leases/revoke-prefix", strings.Split(strings.TrimPrefix(strings.Trim(path, "/"), "v1/"), "/")...)
+	path, err := revokePrefixPath(path)
 	if err != nil {
 		return 0, err
 	}

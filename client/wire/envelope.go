@@ -47,6 +47,7 @@ type Auth struct {
 	TokenType        string            `json:"token_type"`        // "service" or "batch"
 	NumUses          int64             `json:"num_uses"`          // remaining uses; 0 means unlimited
 	MFARequirement   *struct{}         `json:"mfa_requirement"`   // always null; present for compatibility with Vault
+	ParentLimits
 }
 
 // ErrorBody is the body of a response with status 400 or above. The exception is a 400 caused by a

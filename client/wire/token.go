@@ -47,6 +47,13 @@ type AccessorRequest struct {
 	Accessor string `json:"accessor,omitzero" api:"required"` // The token's accessor.
 }
 
+// RevokeOrphanRequest is the body of POST auth/token/revoke-orphan. Set exactly one of its fields.
+type RevokeOrphanRequest struct {
+	Token Secret `json:"token,omitzero"` // The token.
+	// The token's accessor. It also requires the `update` capability on `auth/token/revoke-accessor`.
+	Accessor string `json:"accessor,omitzero"`
+}
+
 // RenewRequest is the body of PUT auth/token/renew, PUT auth/token/renew-self, and POST auth/token/renew-accessor.
 // The response describes the token in `auth`.
 type RenewRequest struct {
@@ -73,9 +80,9 @@ type TokenData struct {
 	Orphan       bool       `json:"orphan"`        // Whether the token has no parent.
 	CreationTime int64      `json:"creation_time"` // When the token was created, in Unix seconds.
 	CreationTTL  int64      `json:"creation_ttl"`  // Original lifetime in seconds.
-	ExpireTime   *time.Time `json:"expire_time"`   // When the token expires, or null if it never does.
+	ExpireTime   *time.Time `json:"expire_time"`   // When the token's own lifetime ends, or null if it never does.
 	IssueTime    time.Time  `json:"issue_time"`    // When the token was created.
-	// Remaining lifetime in seconds, or 0 if it never expires.
+	// Seconds until `expire_time`, or 0 if that is null.
 	TTL             int64      `json:"ttl"`
 	ExplicitMaxTTL  int64      `json:"explicit_max_ttl"`           // Maximum lifetime in seconds, or 0 for none.
 	Period          int64      `json:"period,omitzero"`            // Seconds that each renewal grants a periodic token.
@@ -87,6 +94,37 @@ type TokenData struct {
 	EntityID        string     `json:"entity_id"`                  // Always empty, because Signet has no entities.
 	Type            string     `json:"type" enum:"service batch"`  // Type of the token.
 	Renewable       bool       `json:"renewable"`                  // Whether the token can be renewed.
+	// Role of the auth method that issued the token, if the token comes from a login.
+	LoginRole string `json:"login_role,omitzero"`
+	ParentLimits
+	// The tokens that are revoked along with this one. A list of tokens omits this field.
+	Descendants *Descendants `json:"descendants,omitzero"`
+}
+
+// ParentLimits describes how a token's ancestors limit its lifetime. A token expires as soon as any of them does.
+type ParentLimits struct {
+	// When the token expires with an ancestor. It is present only if that happens before the token's own lifetime ends.
+	EffectiveExpireTime *time.Time `json:"effective_expire_time,omitzero"`
+	EffectiveTTL        int64      `json:"effective_ttl,omitzero"` // Seconds until `effective_expire_time`.
+	// When an ancestor expires even if it is renewed as far as possible. It is absent if there is no such limit.
+	ParentMaxExpireTime *time.Time `json:"parent_max_expire_time,omitzero"`
+}
+
+// Descendants counts a token's valid children, their children, and so on, without console sessions and batch tokens.
+type Descendants struct {
+	Count int  `json:"count"`         // Number of descendants.
+	More  bool `json:"more,omitzero"` // Whether Signet stopped counting, so that there may be more.
+	// How many of them `auth/token/revoke-orphan` keeps. It can't keep those that the token's console sessions created.
+	Keepable int      `json:"keepable"`
+	Names    []string `json:"names,omitempty"` // Up to five of their display names.
+}
+
+// PathTokens is the response data for GET sys/leases/revoke-prefix/:prefix.
+type PathTokens struct {
+	// Number of valid service tokens that were issued at or below the path, including their descendants.
+	Count          int      `json:"count"`
+	Names          []string `json:"names,omitempty"` // Up to five of their display names.
+	IncludesCaller bool     `json:"includes_caller"` // Whether the caller's own token is one of them.
 }
 
 // RevokePathRequest is the body of PUT sys/leases/revoke-prefix/:prefix.

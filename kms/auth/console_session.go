@@ -129,7 +129,7 @@ func (s *Service) CloseSession(ctx context.Context, c *node.Call) error {
 
 func sessionOf(c *node.Call, t *authstate.Token) *wire.ConsoleSession {
 	end := t.Created + int64(min(SessionMaxTTL, LongestTTL(tokenMount(c))))
-	for p := c.View.Token(t.Parent); p != nil; p = c.View.Token(p.Parent) {
+	for p := range ancestors(c, t) {
 		if p.Expire != 0 {
 			end = min(end, p.Expire)
 		}

@@ -48,24 +48,6 @@ func lifetimeWarnings(r *authstate.TokenSettings, m *mounts.Mount) (out []string
 	return out
 }
 
-// parentSlack is how much longer than its parent a token may be asked to live without a warning. A
-// client that gives both the same lifetime means them to end together.
-const parentSlack = time.Minute
-
-// warnOfParent warns if a token with this parent will end before its own expiry, in Unix nanoseconds.
-func warnOfParent(c *node.Call, parent []byte, expire int64) {
-	end := expire
-	for t := c.View.Token(parent); t != nil; t = c.View.Token(t.Parent) {
-		if t.Expire != 0 {
-			end = min(end, t.Expire)
-		}
-	}
-	if time.Duration(expire-end) > parentSlack {
-		c.Warnf("the token expires with its parent, in %s unless the parent is renewed; create an orphan token if "+
-			"it must last longer", time.Duration(end-c.Now()).Round(time.Second))
-	}
-}
-
 // warnOfMountType warns if the auth method m overrides the role's token_type.
 func warnOfMountType(c *node.Call, r *authstate.TokenSettings, m *mounts.Mount) {
 	if r.TokenType != "" && r.YieldsBatch(m) != (r.TokenType == authstate.BatchType) {

@@ -31,8 +31,8 @@ func ApplicationListing() node.Listing {
 	}
 }
 
-// AccessorListing is ListAccessors with the result of LookupToken for each accessor. A token that
-// has expired but is still stored is listed without details.
+// AccessorListing is ListAccessors with the result of LookupToken for each accessor, apart from its descendants.
+// A token that has expired but is still stored is listed without details.
 func AccessorListing(s *Service) node.Listing {
 	return node.Listing{
 		List: listAccessorsOperation(), LookupPath: "auth/token/lookup-accessor",
@@ -44,7 +44,7 @@ func AccessorListing(s *Service) node.Listing {
 			if err != nil {
 				return nil
 			}
-			return describe(c, t).Data()
+			return s.describe(c, t).Data()
 		},
 	}
 }

@@ -35,6 +35,10 @@ type TokenInfo struct {
 	Role        string        // token role used to create the token, if any
 	BoundCIDRs  []string      // allowed client addresses; empty allows all
 	Application string        // the owning application, if any
+	LoginRole   string        // role of the auth method, if the token comes from a login
+
+	Parent      wire.ParentLimits
+	Descendants *wire.Descendants // nil unless this describes a single lookup
 }
 
 // Data returns the response data of a lookup, with an empty ID.
@@ -45,6 +49,7 @@ func (t TokenInfo) Data() *wire.TokenData {
 		IssueTime: t.Created, TTL: int64(t.Left / time.Second), Type: wire.ServiceToken, Renewable: t.Renewable,
 		NumUses: t.Uses, Period: int64(t.Period / time.Second), ExplicitMaxTTL: int64(t.ExplicitMax / time.Second),
 		Role: t.Role, BoundCIDRs: t.BoundCIDRs, Application: t.Application,
+		LoginRole: t.LoginRole, ParentLimits: t.Parent, Descendants: t.Descendants,
 	}
 	if !t.Renewed.IsZero() {
 		d.LastRenewal, d.LastRenewalTime = &t.Renewed, t.Renewed.Unix()
@@ -71,13 +76,17 @@ func infoOf(t *authstate.Token, now int64) TokenInfo {
 	if t.Renewed != 0 {
 		i.Renewed = time.Unix(0, t.Renewed).UTC()
 	}
+	if t.FromLogin() { // the creator of any other token chooses its metadata
+		i.LoginRole = t.Meta[authstate.LoginRole]
+	}
 	return i
 }
 
 // describe returns a token's details for a response. If this request consumed the token's last use,
 // the remaining uses are reported as -1, because 0 means unlimited.
-func describe(c *node.Call, t *authstate.Token) TokenInfo {
+func (s *Service) describe(c *node.Call, t *authstate.Token) TokenInfo {
 	info := infoOf(t, c.Now())
+	info.Parent = s.ancestorsEnd(c, t).limits(t, c.Now())
 	if c.LastUse() && t.ID() == c.Token.ID() {
 		info.Uses = -1
 	}
@@ -143,7 +152,8 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 			return err
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
-		info = describe(c, t)
+		info = s.describe(c, t)
+		info.Descendants = countDescendants(c, t)
 		return nil
 	})
 	return info, err

@@ -93,7 +93,8 @@ func createBatchToken(
 	if err != nil {
 		return credential.Token{}, TokenInfo{}, err
 	}
-	return token, infoOf(opened, c.Now()), nil
+	s.warnOfParent(c, opened)
+	return token, s.describe(c, opened), nil
 }
 
 // grantUnchanged returns a check that the caller's policies, the role and the auth method's settings are

@@ -99,7 +99,8 @@ func (s *Service) CreateToken(
 	if err := s.node.ConfirmSecret(c, "token"); err != nil {
 		return credential.Token{}, TokenInfo{}, err
 	}
-	return token, infoOf(&record, c.Now()), nil
+	s.warnOfParent(c, &record)
+	return token, s.describe(c, &record), nil
 }
 
 // applyRole merges a role's settings into the request. The role decides whether the token is an
@@ -194,9 +195,6 @@ func (r *TokenRequest) warnOfOverrides(c *node.Call, t *authstate.Token) {
 	warn(r.NoDefaultPolicy && slices.Contains(r.Policies, policy.DefaultName), "no_default_policy has removed default from the policies that were asked for")
 	warn(r.DisplayName != "" && t.DisplayName != "token-"+r.DisplayName, "a display name can contain only letters, "+
 		"digits and dashes, so the token is named "+t.DisplayName)
-	if r.TTL != 0 || r.Period != 0 {
-		warnOfParent(c, t.Parent, t.Expire)
-	}
 }
 
 // newTokenRecord describes the token that a request and its role yield, except for its hash and accessor.

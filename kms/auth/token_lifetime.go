@@ -39,13 +39,7 @@ const (
 // The result is not rounded to seconds. A fraction of a second could round to 0, which elsewhere
 // means "never expires".
 func grantTTL(m *mounts.Mount, limit, requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
-	longest := LongestTTL(m)
-	if limit > 0 {
-		longest = min(longest, limit)
-	}
-	if explicit > 0 {
-		longest = min(longest, explicit)
-	}
+	longest := longestLife(m, limit, explicit)
 	ttl, left := requested, longest-age
 	if period > 0 {
 		if period > longest {
@@ -62,6 +56,17 @@ func grantTTL(m *mounts.Mount, limit, requested, period, explicit, age time.Dura
 		ttl = left
 	}
 	return ttl, warnings
+}
+
+// longestLife returns the lowest of the auth method's maximum TTL and the limits that aren't 0.
+func longestLife(m *mounts.Mount, limits ...time.Duration) time.Duration {
+	longest := LongestTTL(m)
+	for _, limit := range limits {
+		if limit > 0 {
+			longest = min(longest, limit)
+		}
+	}
+	return longest
 }
 
 // RenewToken resets a token's remaining lifetime to the given increment; 0 means the token's
@@ -88,7 +93,8 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	if !ok { // the result has no token only if this is a retried renewal and the token has since been removed
 		return TokenInfo{}, errs.Errorf(errs.TokenNotFound, "token not found")
 	}
-	return describe(c, t), nil
+	s.warnOfParent(c, t)
+	return s.describe(c, t), nil
 }
 
 // checkRenewable decides whether t may be renewed at all. A token whose role is gone must expire (invariant 11:
@@ -151,9 +157,6 @@ func (s *Service) renewal(
 		}
 	}
 	c.Warn(warnings...)
-	if asked != 0 {
-		warnOfParent(c, t.Parent, now+int64(ttl))
-	}
 	return &authstate.RenewToken{Hash: t.Hash, Expire: now + int64(ttl), Role: limits.role, Basis: limits.basis}, nil
 }
 

@@ -21,7 +21,7 @@ const NothingRevoked = "nothing was revoked: the token has expired, was revoked,
 // RevokeToken removes a token and all its descendants in one command. Once it returns, no new
 // request is accepted with any of them. The caller needs the update capability.
 //
-// If orphan is true, the token's children are kept as orphans. This also requires sudo.
+// If orphan is true, the token's children are kept as orphans. This also requires sudo, and see [CheckOrphaning].
 //
 // Errors: errs.BadRequest if no token is given, or a valid batch token. An unknown token is an error
 // (errs.TokenNotFound) only if ref is an accessor or orphan is true, and see TokenRef.MayBeGone.
@@ -33,6 +33,9 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 
 	proposed := false
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		if err := CheckOrphaning(c, ref, orphan); err != nil {
+			return nil, err
+		}
 		if authstate.IsBatchAccessor(ref.Accessor) {
 			return nil, errBatchRevoked
 		}
@@ -65,6 +68,17 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		return s.RevokeToken(ctx, c, ref, orphan)
 	}
 	return err
+}
+
+// CheckOrphaning decides whether the caller may name a token by its accessor at auth/token/revoke-orphan. Accessors
+// aren't secret, so a rule for that path alone must not let a caller revoke tokens that it doesn't have.
+func CheckOrphaning(c *node.Call, ref TokenRef, orphan bool) error {
+	const path = "auth/token/revoke-accessor"
+	if !orphan || ref.Accessor == "" || gate.Allows(&c.Caller, path, policy.Update, c.WrapTTL) {
+		return nil
+	}
+	return errs.InField("accessor", errs.Errorf(errs.PermissionDenied,
+		"permission denied: to revoke a token by its accessor, you also need the update capability on "+path))
 }
 
 // revokeMissing returns the outcome of revoking a token that doesn't exist: notFound, or nil with a warning. If it is

@@ -57,6 +57,49 @@ func (s *Service) RevokePath(ctx context.Context, c *node.Call, prefix string, _
 	return wire.RevokedTokens{Tokens: revoked}, nil
 }
 
+// CountPath counts the tokens that RevokePath would revoke, and rejects the same paths. Like RevokePath, it scans all
+// tokens. The caller needs the read and sudo capabilities.
+func (s *Service) CountPath(c *node.Call, prefix string) (wire.PathTokens, error) {
+	cmd := &state.RevokePath{Prefix: prefix}
+	op := node.Operation{Name: "auth/token/lookup", Need: policy.Read | policy.Sudo}
+
+	var found wire.PathTokens
+	err := s.node.Read(c, op, func(a *gate.Admission) error {
+		if err := checkTokenPath(c, cmd); err != nil {
+			return err
+		}
+		a.Note("prefix", prefix)
+
+		now := c.Now()
+		found = wire.PathTokens{IncludesCaller: losesValidity(c, cmd, c.Token, now)}
+		found.Count = c.View.CountTokens(func(t *authstate.Token) bool {
+			if !losesValidity(c, cmd, t, now) {
+				return false
+			}
+			found.Names = withName(found.Names, t)
+			return true
+		})
+		return nil
+	})
+	return found, err
+}
+
+// losesValidity reports whether t is valid at the given time, and cmd revokes it or one of its ancestors.
+func losesValidity(c *node.Call, cmd *state.RevokePath, t *authstate.Token, now int64) bool {
+	covered := cmd.Covers(t.Path)
+	if t.Batch() != nil && !t.FromLogin() {
+		covered = false // only its ancestors can revoke it
+	}
+
+	for ancestor := range ancestors(c, t) {
+		if ancestor.Expired(now) {
+			return false
+		}
+		covered = covered || cmd.Covers(ancestor.Path)
+	}
+	return covered && !t.Expired(now)
+}
+
 // coversCreation reports whether cmd covers a path at which tokens are created without a login.
 func coversCreation(cmd *state.RevokePath) bool {
 	return cmd.Covers(createPath) || cmd.Covers(orphanPath) || strings.HasPrefix(cmd.Prefix, createPath+"/")

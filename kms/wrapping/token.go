@@ -50,6 +50,7 @@ func (s *Service) LookupToken(c *node.Call, ref auth.TokenRef) (auth.TokenInfo, 
 			Accessor: e.Accessor(), Policies: []string{holderName}, Path: e.Path, Orphan: true, Uses: 1,
 			Created: time.Unix(0, e.Created).UTC(), Expires: time.Unix(0, e.Expire()).UTC(),
 			TTL: clock.Seconds(e.TTL), ExplicitMax: clock.Seconds(e.TTL), Left: clock.Seconds(clock.CeilSeconds(e.Expire() - now)),
+			Descendants: &wire.Descendants{},
 		}
 		return nil
 	})
@@ -65,6 +66,9 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 	}
 	proposed := false
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		if err := auth.CheckOrphaning(c, ref, orphan); err != nil {
+			return nil, err
+		}
 		if e := resolve(c, ref); e != nil {
 			a.Note("wrapping_accessor", e.Accessor())
 			proposed = true

@@ -62,7 +62,11 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Revoke a token by its accessor.", Handler: rest.Handle(revokeAccessor)},
 		{Methods: "POST PUT", Path: "auth/token/revoke-orphan", Operation: "auth/token/revoke", Vault: true,
 			Summary: "Revoke a token and keep its children. Needs sudo.",
-			Handler: rest.Handle(revokeOrphan).Requiring("token")},
+			Handler: rest.Handle(revokeOrphan)},
+		{Methods: "GET", Path: "sys/leases/revoke-prefix/{prefix}", Operation: "auth/token/lookup",
+			LastVariable: rest.Subpath,
+			Summary:      "Count the tokens that a write to this path would revoke. Needs sudo.",
+			Handler:      rest.ReadNamed(k.Auth.CountPath)},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-prefix/{prefix}", Operation: "auth/token/revoke-prefix",
 			Vault: true, LastVariable: rest.Subpath,
 			Summary: "Revoke the tokens that were [issued at or below a path](access-reference.md#revoke-tokens-by-path), such as " +
@@ -223,7 +227,14 @@ func mayBeGone(rq *rest.Request) bool {
 	return !rest.FromSDK(rq.HTTP) && rq.HTTP.Header.Get(wire.HeaderSession) == ""
 }
 
-func revokeOrphan(rq *rest.Request, in *wire.TokenRequest) (rest.Nothing, error) {
+func revokeOrphan(rq *rest.Request, in *wire.RevokeOrphanRequest) (rest.Nothing, error) {
+	if in.Token.Reveal() == "" && in.Accessor != "" {
+		return revokeToken(rq, byAccessor(in.Accessor), true)
+	}
+
+	if in.Accessor != "" {
+		rq.Warnings().Warn("Endpoint ignored accessor, because the request also has a token")
+	}
 	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
 }
 
@@ -246,6 +257,6 @@ func authOf(t auth.TokenInfo, token string) *wire.Auth {
 	return &wire.Auth{
 		ClientToken: wire.SecretOf(token), Accessor: d.Accessor, Policies: t.Policies, TokenPolicies: t.Policies,
 		IdentityPolicies: []string{}, Metadata: meta, LeaseDuration: int64(t.Left / time.Second), Renewable: t.Renewable,
-		Orphan: t.Orphan, TokenType: d.Type, NumUses: t.Uses,
+		Orphan: t.Orphan, TokenType: d.Type, NumUses: t.Uses, ParentLimits: t.Parent,
 	}
 }

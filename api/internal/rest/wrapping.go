@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"time"
@@ -85,7 +86,7 @@ func (rq *Request) NoteCredential(c Credential) {
 }
 
 func (rq *Request) noteToken(token *wire.Auth) {
-	c := Credential{Kind: "token", Accessor: token.Accessor, Seconds: token.LeaseDuration}
+	c := Credential{Kind: "token", Accessor: token.Accessor, Seconds: cmp.Or(token.EffectiveTTL, token.LeaseDuration)}
 	if rq.Route.Auth == Public {
 		c.login = token
 	}

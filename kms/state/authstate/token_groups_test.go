@@ -131,6 +131,9 @@ func TestChildrenAgreeWithAScan(t *testing.T) {
 			if got := tx.childrenOf(parent); !slices.Equal(got, want) {
 				t.Errorf("%s: parent %d has %d children, and a scan finds %d", when, i, len(got), len(want))
 			}
+			if got := slices.Collect(tx.Children(parent)); !slices.Equal(got, want) {
+				t.Errorf("%s: parent %d yields %d children, and a scan finds %d", when, i, len(got), len(want))
+			}
 		}
 		rebuilt := groupIndex(tx.TokenTree.Values(nil))
 		if !slices.Equal(slices.Concat(tx.TokenGroupIndex.Values(nil)...), slices.Concat(rebuilt.Values(nil)...)) {

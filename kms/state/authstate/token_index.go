@@ -2,6 +2,8 @@ package authstate
 
 import (
 	"bytes"
+	"encoding/binary"
+	"iter"
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -48,6 +50,27 @@ func (tx *Txn) expireTokens() {
 // childrenOf returns the children of the token with the given hash, in the order of their hashes.
 func (s *Table) childrenOf(hash []byte) []*Token {
 	return slices.DeleteFunc(s.candidates(parentGroup(hash)), func(t *Token) bool { return !bytes.Equal(t.Parent, hash) })
+}
+
+// Children yields the children of the token with the given hash. Unlike childrenOf, it does no work for the children
+// that the caller doesn't ask for.
+func (s *Table) Children(hash []byte) iter.Seq[*Token] {
+	return func(yield func(*Token) bool) {
+		stopped := false
+		visit := func(_ []byte, t *Token) bool {
+			stopped = bytes.Equal(t.Parent, hash) && !yield(t)
+			return stopped
+		}
+
+		s.TokenGroupIndex.Root().WalkPrefix(parentGroup(hash), func(_ []byte, heads []uint32) bool {
+			for i := 0; i < len(heads) && !stopped; i++ {
+				if i == 0 || heads[i] != heads[i-1] {
+					s.TokenTree.Root().WalkPrefix(binary.BigEndian.AppendUint32(nil, heads[i]), visit)
+				}
+			}
+			return stopped
+		})
+	}
 }
 
 // removeTree removes a token and its descendants and returns how many it removed. It uses a work
