@@ -1,11 +1,13 @@
 package api_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/testtier"
 )
 
 const createsTokens = `path "auth/token/create" { capabilities = ["update", "sudo"] }`
@@ -126,4 +128,19 @@ func TestPathIsCountedWithoutRevoking(t *testing.T) {
 	root.Get("sys/leases/revoke-prefix/transit").WantStatus(400).WantMessage("no token is issued")
 	root.As(root.TokenWithPolicy("reader", `path "sys/leases/*" { capabilities = ["read"] }`)).Get(path).WantStatus(403)
 	root.Put(path, `{}`).WantValue("data.tokens", "2")
+}
+
+func TestCountingDescendantsIsBounded(t *testing.T) {
+	testtier.SkipIfQuick(t, "creates a thousand tokens")
+	t.Parallel()
+	root := resttest.Start(t)
+
+	for i := range 1001 {
+		root.CreateToken(fields{"display_name": strconv.Itoa(i)})
+	}
+
+	found := resttest.Decode[wire.TokenData](root.Get("auth/token/lookup-self")).Descendants
+	resttest.WantEqual(t, "the count", found.Count, 1000)
+	resttest.WantEqual(t, "whether there are more", found.More, true)
+	resttest.WantEqual(t, "the number of names", len(found.Names), 5)
 }

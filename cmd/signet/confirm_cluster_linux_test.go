@@ -8,14 +8,14 @@ func TestClusterCommandsAtATerminal(t *testing.T) {
 		args, typed, want string
 		code              int
 	}{
-		{"raft remove n9", "no", "permanently removes node n9", 2},
-		{"raft remove n9", "n9", `no node "n9"`, 1}, // the request reached the server
+		{"raft remove n9", "no", `no node "n9"`, 1},
 		{"raft remove n9 --yes", "no", `no node "n9"`, 1},
-		{"raft revoke-join-token abcdefghijkl", "no", "permanently revokes", 2},
-		{"raft revoke-join-token abcdefghijkl", "yes", "no join token", 0},
+		{"raft revoke-join-token abcdefghijkl", "no", "no join token", 0},
 		{"raft autopilot config set --max-trailing-logs 500", "", "updated the autopilot settings", 0},
 		{"rotate", "", "rotated the barrier key", 0},
 		{"snapshot save b.snapshot", "", "saved the backup to b.snapshot", 0},
+		{"snapshot restore b.snapshot", "no", "this reverts", 2},
+		{"snapshot restore b.snapshot", "b.snapshot", "to continue", 0},
 	} {
 		s.typed("operator "+c.args, c.typed, c.code, c.want)
 	}

@@ -142,6 +142,9 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	if screen := signet("approval approve k "+id, "no", as("ann"), cli.ExitUsage); !strings.Contains(screen, "hotfix") {
 		t.Errorf("the approver doesn't see the request: %s", screen)
 	}
+	for _, command := range []string{"approval deny k ", "approval cancel k "} {
+		signet(command+id, "no", typedIn, cli.ExitUsage)
+	}
 	signet("approval approve k "+id, "approve", as("ann"), 0)
 	signet("sign k role.hcl", "", as("job"), 0)
 	for _, command := range []string{"approval list k", "approval read k " + id} {

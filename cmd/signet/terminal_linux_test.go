@@ -127,9 +127,13 @@ func TestPermanentChangesToAccessAndIssuersAskFirst(t *testing.T) {
 		signet policy read default | signet policy write p -; signet quota write q --rate 10000; signet mount enable us
 		signet issuer create acme --deletion-allowed; signet profile write acme p; signet issuer rotate acme
 		signet client write acme shop --profile p --auth-method none --dpop --grant-type refresh_token
-		signet issuer create out --outbound; signet issuer rotate out; signet issuer activate out`)
+		signet issuer create out --outbound; signet issuer rotate out; signet issuer activate out
+		signet issuer create old --outbound; signet issuer rotate old; signet issuer activate old
+		signet issuer state old 1 retired`)
 	secretID := s.script("signet approle secret-id create web --field secret_id_accessor")
 	token := s.script("signet token create --field accessor")
+	s.script("signet token create --wrap-ttl 1h")
+	owner := strings.Fields(s.script("signet wrapping owners | sed -n 2p"))[0]
 	jwt := s.script("signet jwt sign acme p --sub ann --aud api")
 
 	// These have nothing to lose, or are confirmed by a flag.
@@ -143,7 +147,8 @@ func TestPermanentChangesToAccessAndIssuersAskFirst(t *testing.T) {
 		{"approle delete web", "secret IDs are lost", "web", `deleted the role "web"`},
 		{"policy delete p", "lose its permissions", "p", `deleted the policy "p"`},
 		{"token revoke --accessor " + token, "child tokens", "yes", "revoked the token"},
-		{"token revoke --path auth/approle/login", "all tokens", "yes", "revoked: 0"},
+		{"token revoke --path auth/approle/login", "no such service tokens", "yes", "revoked: 0"},
+		{"wrapping revoke-owner " + owner, "are lost", "yes", "revoked"},
 		{"jwt revoke acme " + jwt, "the token", "yes", "revoked the token"},
 		{"jwt revoke acme --sub ann", `subject "ann"`, "yes", "revoked all tokens"},
 		{"grant revoke acme --sub ann --client-id shop", "grant", "yes", "revoked any grant"},
@@ -152,7 +157,7 @@ func TestPermanentChangesToAccessAndIssuersAskFirst(t *testing.T) {
 		{"application delete shop", "tokens are revoked", "shop", "deleted the application"},
 		{"issuer cancel-rotation acme", "pending key", "acme", "canceled the rotation"},
 		{"issuer state out 1 retired", "never sign again", "out", "changed the state"},
-		{"issuer state out 1 destroyed", "destroys", "out", "changed the state"},
+		{"issuer state old 1 destroyed", "destroys", "old", "changed the state"},
 		{"issuer delete acme --grace 0", "signing key", "acme", "deleted the issuer"},
 		{"mount move auth/approle auth/ci", "revokes all tokens", "yes", "moved auth/approle to auth/ci"},
 		{"auth disable jwt", "roles", "auth/jwt", "disabled"},
@@ -163,9 +168,6 @@ func TestPermanentChangesToAccessAndIssuersAskFirst(t *testing.T) {
 	before := s.script("signet export")
 	for _, action := range actions {
 		s.typed(action.args, "no", cli.ExitUsage, action.loss+".*\ntype ")
-	}
-	for _, args := range []string{"approval deny k 1", "approval cancel k 1", "wrapping revoke-owner 1"} {
-		s.typed(args, "no", cli.ExitUsage, "are lost\ntype ")
 	}
 	if after := s.script("signet export"); after != before {
 		t.Errorf("unconfirmed commands changed the cluster:\n%s", after)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,8 +16,9 @@ import (
 // Confirmer lets a person stop a command that would widen, replace or lose something. Scripts are never
 // Asked; they get the server's warning. So does a person who may not read what the command changes.
 type Confirmer struct {
-	c   *Env
-	yes bool
+	c     *Env
+	yes   bool
+	check func() error // see After
 }
 
 // NewConfirmer adds the flag --yes to cmd.
@@ -24,6 +26,44 @@ func NewConfirmer(c *Env, cmd *cobra.Command) *Confirmer {
 	q := &Confirmer{c: c}
 	cmd.Flags().BoolVar(&q.yes, "yes", false, "skip the confirmation prompt")
 	return q
+}
+
+// After returns a Confirmer that calls check before it asks. An error from check ends the command, so that nobody
+// confirms something that can't happen. Scripts never pay for the check, and --yes skips it.
+func (q *Confirmer) After(check func() error) *Confirmer {
+	return &Confirmer{c: q.c, yes: q.yes, check: check}
+}
+
+// Obstacle returns the error of a check's request if the command itself would fail too. It returns nil if the check
+// is inconclusive, as for a person who may change an object but not read it.
+func Obstacle(err error) error {
+	rejection, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return err
+	}
+
+	switch rejection.Code {
+	case wire.InvalidToken, wire.TokenNotFound, wire.Sealed:
+		return err
+	}
+	denied := rejection.Status == http.StatusForbidden
+	temporary := rejection.Status == http.StatusTooManyRequests || rejection.Status >= http.StatusInternalServerError
+	if denied || temporary {
+		return nil
+	}
+	return err
+}
+
+// Confirmed reports whether the command has --yes.
+func (q *Confirmer) Confirmed() bool { return q.yes }
+
+// WillAsk reports whether Ask would ask. It is for commands that build their own prompt.
+func (q *Confirmer) WillAsk() bool { return q.mayAsk() && q.c.Typed() }
+
+func (q *Confirmer) mayAsk() bool {
+	format, _ := q.c.Format()
+	printsJSON := format == "json" && q.c.field == ""
+	return !q.yes && !printsJSON && q.c.HasTerminal()
 }
 
 // Ask has a person who typed the command confirm the effect by typing word. effect returns "" if there is nothing to
@@ -38,10 +78,14 @@ func (q *Confirmer) Ask(ctx context.Context, word string, effect func() string) 
 // AskAtTerminal is like Ask, but also asks under ssh -t, under sudo, and on Windows. It is for the commands that
 // have always asked there, such as "approval approve". Using it for any other released command would hang automation.
 func (q *Confirmer) AskAtTerminal(ctx context.Context, word string, effect func() string) error {
-	format, _ := q.c.Format()
-	printsJSON := format == "json" && q.c.field == ""
-	if q.yes || printsJSON || !q.c.HasTerminal() {
+	if !q.mayAsk() {
 		return nil
+	}
+
+	if q.check != nil {
+		if err := q.check(); err != nil {
+			return err
+		}
 	}
 
 	if text := effect(); text != "" {
@@ -60,6 +104,9 @@ func (q *Confirmer) Askf(ctx context.Context, word, format string, args ...any) 
 func (q *Confirmer) AskToDelete(ctx context.Context, kind, name, loss string, readErr error) error {
 	if errors.Is(readErr, client.ErrNotFound) {
 		return nil
+	}
+	if err := Obstacle(readErr); err != nil && q.WillAsk() {
+		return err
 	}
 	return q.Askf(ctx, name, "this permanently deletes the %s %q; %s", kind, name, loss)
 }

@@ -72,6 +72,9 @@ func capability(err *client.Error) string {
 	if strings.HasPrefix(err.Path, "sys/quotas/") || strings.HasPrefix(err.Path, "sys/wrapping/owners") {
 		return quotaCapability(err) + " and sudo"
 	}
+	if strings.HasPrefix(err.Path, "sys/leases/") && err.Method == http.MethodGet {
+		return "read and sudo"
+	}
 	if strings.HasPrefix(err.Path, "sys/leases/") || err.Path == "auth/token/revoke-orphan" {
 		return "update and sudo"
 	}

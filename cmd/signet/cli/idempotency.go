@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/rand"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,11 @@ func commandContext(cmd *cobra.Command) (context.Context, error) {
 		return nil, Usage(cmd, "--idempotency-key must be 1 to 255 printable ASCII characters")
 	}
 	return client.WithIdempotencyKey(cmd.Context(), key), nil
+}
+
+// ForDryRun returns a context for a dry run that precedes the command's write, and must not use its idempotency key.
+func ForDryRun(ctx context.Context) context.Context {
+	return client.WithIdempotencyKey(ctx, rand.Text())
 }
 
 // validIdempotencyKey reports whether the server would accept key, so that a bad key is rejected

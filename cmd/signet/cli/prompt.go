@@ -151,6 +151,12 @@ func (c *Env) discardExtraInput(ctx context.Context) {
 
 // Confirm prints a warning and asks the user to type the given word. Any other input is an error.
 func (c *Env) Confirm(ctx context.Context, warning, word string) error {
+	_, err := c.Choose(ctx, warning, word)
+	return err
+}
+
+// Choose is like Confirm, but also accepts other words, which the warning must explain. It returns the typed word.
+func (c *Env) Choose(ctx context.Context, warning, word string, others ...string) (string, error) {
 	_, _ = fmt.Fprintf(c.Stderr, "signet: %s\ntype %s to continue: ", redact(warning), Printable(redact(word)))
 	typed := make(chan string, 1)
 	// A terminal read cannot be interrupted. If ctx is canceled, this goroutine is left running
@@ -162,12 +168,13 @@ func (c *Env) Confirm(ctx context.Context, warning, word string) error {
 	}()
 	select {
 	case <-ctx.Done():
-		return ctx.Err()
+		return "", ctx.Err()
 	case text := <-typed:
-		if strings.TrimSpace(text) != word {
-			return UsageError("not confirmed; nothing was done", "")
+		text = strings.TrimSpace(text)
+		if text != word && !slices.Contains(others, text) {
+			return "", UsageError("not confirmed; nothing was done", "")
 		}
-		return nil
+		return text, nil
 	}
 }
 

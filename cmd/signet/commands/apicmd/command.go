@@ -59,16 +59,16 @@ asking, even if their effect is permanent.`,
 			}
 		}
 
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
 		if req.Method == http.MethodDelete {
 			if err := confirm.Askf(ctx, "yes", "this deletes %s, which may be permanent", req.Path); err != nil {
 				return err
 			}
 		}
 
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
 		status, body, err := cl.Request(ctx, req)
 		if createdChildToken(req, body, err) {
 			c.KeepOwnLogin()

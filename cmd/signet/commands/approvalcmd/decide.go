@@ -98,7 +98,8 @@ the key's approvers. Signatures that were already made stay valid.`,
 	confirm := cli.NewConfirmer(c, cmd)
 	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
 		const loss = "this permanently denies the request %s; any approvals that it has are lost"
-		if err := confirm.Askf(ctx, "yes", loss, t.id); err != nil {
+		check := func() error { return t.checkOpen(ctx) }
+		if err := confirm.After(check).Askf(ctx, "yes", loss, t.id); err != nil {
 			return wire.Approval{}, err
 		}
 		return t.DenyApproval(ctx, t.key, t.id, comment)
@@ -114,9 +115,23 @@ else's request, you need the sudo capability.`,
 	confirm := cli.NewConfirmer(c, cmd)
 	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
 		const loss = "this permanently cancels the request %s; any approvals that it has are lost"
-		if err := confirm.Askf(ctx, "yes", loss, t.id); err != nil {
+		check := func() error { return t.checkOpen(ctx) }
+		if err := confirm.After(check).Askf(ctx, "yes", loss, t.id); err != nil {
 			return wire.Approval{}, err
 		}
 		return t.CancelApproval(ctx, t.key, t.id, comment)
 	})
+}
+
+// checkOpen returns an error if the request doesn't exist, or is closed.
+func (t target) checkOpen(ctx context.Context) error {
+	request, err := t.ReadApproval(ctx, t.key, t.id)
+	if err != nil {
+		return cli.Obstacle(err)
+	}
+
+	if request.State != wire.ApprovalPending && request.State != wire.ApprovalApproved {
+		return fmt.Errorf("the request %q is already closed: its state is %s", t.id, cli.Printable(request.State))
+	}
+	return nil
 }

@@ -132,8 +132,14 @@ exists.`}
 		}
 
 		const loss = "this permanently destroys a secret ID of the role %q; clients that use it can't log in again"
-		if err := confirm.Askf(ctx, args[0], loss, args[0]); err != nil {
-			return err
+		if confirm.WillAsk() {
+			_, readErr := appRoleOf(cmd, cl).LookupSecretID(ctx, args[0], args[1])
+			if !isGone(readErr) {
+				check := func() error { return cli.Obstacle(readErr) }
+				if err := confirm.After(check).Askf(ctx, args[0], loss, args[0]); err != nil {
+					return err
+				}
+			}
 		}
 
 		if err := appRoleOf(cmd, cl).DestroySecretID(ctx, args[0], args[1]); isGone(err) {

@@ -1,7 +1,9 @@
 package authcmd
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/signet-kms/signet/client"
@@ -29,10 +31,34 @@ func listTokenDetails(ctx context.Context, c *cli.Env, cl *client.Client) error 
 	if len(list.KeyInfo) == 0 {
 		why = "you need the update capability on auth/token/lookup-accessor, and expired tokens have no details"
 	}
+	warnOfParents(c, list)
 	head := cli.Row{"ACCESSOR", "DISPLAY NAME", "APPLICATION", "POLICIES", "CREATED", "EXPIRES", "ROLE"}
 	return cli.PrintDetails(c, list, why, head, func(t wire.TokenData) cli.Row {
-		return cli.Row{t.DisplayName, t.Application, t.Policies, t.IssueTime, optionalTime(t.ExpireTime), roleOf(t)}
+		return cli.Row{t.DisplayName, t.Application, t.Policies, t.IssueTime, expiresCell(t), roleOf(t)}
 	})
+}
+
+func expiresCell(t wire.TokenData) cli.Variant {
+	own := cli.Cell(optionalTime(t.ExpireTime))
+	if t.EffectiveExpireTime == nil {
+		return cli.Variant{Piped: own, Terminal: own}
+	}
+	return cli.Variant{Piped: own, Terminal: cli.Cell(*t.EffectiveExpireTime) + " (with its parent)"}
+}
+
+// warnOfParents tells the reader of a piped table what its column can't show.
+func warnOfParents(c *cli.Env, list wire.DetailedList[wire.TokenData]) {
+	early := 0
+	for _, t := range list.KeyInfo {
+		if t.EffectiveExpireTime != nil {
+			early++
+		}
+	}
+
+	if format, _ := c.Format(); early > 0 && format == "table" && !c.ToTerminal() {
+		c.Note(fmt.Sprintf("warning: a parent expires before the time in EXPIRES for %d of these tokens; "+
+			"see effective_expire_time in the output of -o json", early))
+	}
 }
 
 // roleOf returns the role that a token was issued under, or "". It trusts only the metadata of a login, because
@@ -41,5 +67,5 @@ func roleOf(t wire.TokenData) string {
 	if strings.HasPrefix(t.Path, "auth/token/") {
 		return t.Role
 	}
-	return t.Meta["role_name"]
+	return cmp.Or(t.LoginRole, t.Meta["role_name"]) // a server of release 0.7.0 sends only the metadata
 }

@@ -118,8 +118,7 @@ func loginWithToken(ctx context.Context, c *cli.Env) error {
 	if err := storeToken(c, token); err != nil {
 		return cannotStore(err, "token")
 	}
-	data.ID = client.Secret{} // never print the token
-	return c.Print(data, cli.Columns(tokenRows(data)...))
+	return printToken(c, data)
 }
 
 func connectAs(c *cli.Env, token client.Secret) (*client.Client, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -24,11 +23,19 @@ func newLogoutCommand(c *cli.Env) *cobra.Command {
 		Long: `Revokes the token that "signet login" stored for this server, along with its
 child tokens, and removes it from your home directory. Your logins at other
 servers and SIGNET_TOKEN aren't affected. A batch token can't be revoked, so it
-is only removed.`,
+is only removed.
+
+If you type the command and the token has child tokens, it counts them and asks
+you to confirm. --keep-children turns them into orphans instead of revoking
+them. It requires update and sudo on auth/token/revoke-orphan.`,
 	}
 	noRevoke := cmd.Flags().Bool("no-revoke", false, "remove the stored token without revoking it or contacting the server")
-	yes := cmd.Flags().Bool("yes", false, "revoke a root token without the confirmation prompt")
+	keep := cmd.Flags().Bool("keep-children", false, "don't revoke the token's child tokens")
+	confirm := cli.NewConfirmer(c, cmd)
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		if *keep && *noRevoke {
+			return cli.Usage(cmd, "use either --keep-children or --no-revoke, but not both")
+		}
 		if _, err := c.Connect(); err != nil { // nothing is stored for an invalid address, which must not pass for a logout
 			return err
 		}
@@ -41,7 +48,7 @@ is only removed.`,
 			}
 			if err == nil && !*noRevoke {
 				var revoked bool
-				revoked, err = revokeStored(ctx, c, token, *yes)
+				revoked, err = revokeStored(ctx, c, confirm, token, *keep)
 				result.Revoked = result.Revoked || revoked
 			}
 			if err == nil {
@@ -66,11 +73,14 @@ is only removed.`,
 }
 
 // revokeStored reports whether it revoked token. It returns an error if the token should stay stored.
-func revokeStored(ctx context.Context, c *cli.Env, token client.Secret, confirmed bool) (bool, error) {
+func revokeStored(
+	ctx context.Context, c *cli.Env, confirm *cli.Confirmer, token client.Secret, keep bool,
+) (bool, error) {
 	cl, err := connectAs(c, token)
 	if err != nil {
 		return false, err
 	}
+	r := &revocation{c: c, cl: cl, selector: &tokenSelector{accessor: new(string)}, keep: keep}
 	data, err := cl.Token().LookupSelf(ctx)
 	switch {
 	case errors.Is(err, client.ErrInvalidToken):
@@ -79,21 +89,30 @@ func revokeStored(ctx context.Context, c *cli.Env, token client.Secret, confirme
 	case data.Type == wire.BatchToken:
 		c.Note("warning: a batch token cannot be revoked, and stays valid for " + cli.Seconds(data.TTL, "a moment"))
 		return false, nil
-	case slices.Contains(data.Policies, "root") && !confirmed:
-		const warning = "this revokes a root token and all tokens created with it; to get a new root token, " +
-			"you need the unseal key shares"
-		if !c.Interactive() {
-			return false, cli.UsageError(warning,
-				"confirm with --yes, or use --no-revoke to remove the stored token without revoking it")
-		}
-		if err := c.Confirm(ctx, warning, "root"); err != nil {
+	case err == nil, cli.CodeOf(err) == wire.PermissionDenied: // a token that may not look itself up may still revoke itself
+		if err := confirmLogout(ctx, confirm, r, data); err != nil {
 			return false, err
 		}
-		fallthrough
-	case err == nil, cli.CodeOf(err) == wire.PermissionDenied: // a token that may not look itself up may still revoke itself
-		if err = cl.Token().RevokeSelf(ctx); err == nil || errors.Is(err, client.ErrInvalidToken) { // the lookup may have been its last use
+		if err = r.send(ctx); err == nil || errors.Is(err, client.ErrInvalidToken) { // the lookup may have been its last use
 			return true, nil
 		}
 	}
 	return false, cli.WithHints(err, append(cli.Hints(err), "the token is still stored; to forget it without revoking it: signet logout --no-revoke")...)
+}
+
+// confirmLogout asks before a logout revokes a root token or other tokens. data is empty if the lookup was denied.
+func confirmLogout(ctx context.Context, confirm *cli.Confirmer, r *revocation, data wire.TokenData) error {
+	if isRoot(data) && !confirm.Confirmed() {
+		if !r.c.Interactive() {
+			return cli.UsageError("this revokes a root token and all tokens created with it; "+rootTokenAdvice,
+				"confirm with --yes, or use --no-revoke to remove the stored token without revoking it")
+		}
+		return r.confirm(ctx, &data, "root")
+	}
+
+	losesOthers := data.Descendants != nil && (data.Descendants.Count > 0 || data.Descendants.More)
+	if losesOthers && !r.keep && confirm.WillAsk() {
+		return r.confirm(ctx, &data, "yes")
+	}
+	return nil
 }

@@ -90,8 +90,11 @@ func newPolicyDeleteCommand(c *cli.Env) *cobra.Command {
 		}
 		_, readErr := cl.Sys().ReadPolicy(ctx, args[0])
 		const loss = "tokens that have it lose its permissions immediately"
-		if err := confirm.AskToDelete(ctx, "policy", args[0], loss, readErr); err != nil {
-			return err
+		name := strings.ToLower(strings.TrimSpace(args[0]))
+		if builtIn := name == "root" || name == "default"; !builtIn { // the server never deletes those, and says why
+			if err := confirm.AskToDelete(ctx, "policy", args[0], loss, readErr); err != nil {
+				return err
+			}
 		}
 
 		if err := cl.Sys().DeletePolicy(ctx, args[0]); err != nil {

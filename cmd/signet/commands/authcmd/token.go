@@ -2,6 +2,7 @@ package authcmd
 
 import (
 	"context"
+	"regexp"
 
 	"github.com/spf13/cobra"
 
@@ -22,12 +23,18 @@ type tokenSelector struct {
 	stdin    bool // whether to read the token from stdin (the argument was "-")
 }
 
+// accessorForm matches the accessor of a service token or of a wrapping token.
+var accessorForm = regexp.MustCompile(`^([0-9A-Za-z]{24}|[0-9a-f]{32})$`)
+
 // tokenArgs adds --accessor to cmd and accepts "-" as its only argument.
 func tokenArgs(cmd *cobra.Command) *tokenSelector {
 	w := &tokenSelector{accessor: cmd.Flags().String("accessor", "", "select the token with this `accessor`")}
 	cli.Single(cmd, "accessor")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		switch {
+		case len(args) == 1 && accessorForm.MatchString(args[0]):
+			return cli.UsageError("the argument looks like an accessor, which needs the flag --accessor",
+				"run: "+cmd.CommandPath()+" --accessor ACCESSOR")
 		case len(args) > 1 || (len(args) == 1 && args[0] != "-"):
 			// Do not echo the argument: it may be a token.
 			return cli.Usage(cmd, "don't pass a token on the command line; pass - to type it or pipe it in")
@@ -42,6 +49,25 @@ func tokenArgs(cmd *cobra.Command) *tokenSelector {
 	return w
 }
 
+// read returns the token from stdin, or an empty one if it is selected in another way.
+func (w *tokenSelector) read(ctx context.Context, c *cli.Env) (client.Secret, error) {
+	if !w.stdin {
+		return client.Secret{}, nil
+	}
+	return c.ReadSecret(ctx, "token")
+}
+
+// lookUp describes the selected token. token is the result of read.
+func (w *tokenSelector) lookUp(ctx context.Context, cl *client.Client, token client.Secret) (wire.TokenData, error) {
+	switch {
+	case w.stdin:
+		return cl.Token().Lookup(ctx, token)
+	case *w.accessor != "":
+		return cl.Token().LookupAccessor(ctx, *w.accessor)
+	}
+	return cl.Token().LookupSelf(ctx)
+}
+
 func newTokenLookupCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lookup [-]", Short: "show the current token or another one",
@@ -54,24 +80,15 @@ read the token from a hidden prompt or stdin.`,
 		if err != nil {
 			return err
 		}
-		var data wire.TokenData
-		switch {
-		case w.stdin:
-			var token client.Secret
-			if token, err = c.ReadSecret(ctx, "token"); err != nil {
-				return err
-			}
-			data, err = cl.Token().Lookup(ctx, token)
-		case *w.accessor != "":
-			data, err = cl.Token().LookupAccessor(ctx, *w.accessor)
-		default:
-			data, err = cl.Token().LookupSelf(ctx)
-		}
+		token, err := w.read(ctx, c)
 		if err != nil {
 			return err
 		}
-		data.ID = client.Secret{} // never print the token
-		return c.Print(data, cli.Columns(tokenRows(data)...))
+		data, err := w.lookUp(ctx, cl, token)
+		if err != nil {
+			return err
+		}
+		return printToken(c, data)
 	})
 }
 

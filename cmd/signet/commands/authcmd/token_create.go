@@ -17,6 +17,10 @@ func newTokenCreateCommand(c *cli.Env) *cobra.Command {
 		Long: `Creates a token and prints it. Without --policy, the new token gets the policies
 of the current token or of the role.
 
+The new token is a child of the current one, so it stops working when the
+current token expires or is revoked, as at a logout. For a service, add
+--orphan, or let the service log in itself, for example with an AppRole.
+
 A periodic token is valid for its period, which restarts at each renewal.
 Creating one requires sudo, or a role with a period.
 
@@ -39,7 +43,7 @@ until it expires, or until its parent token expires or is revoked.`,
 	role := f.String("role", "", "`name` of the token role to use")
 	f.StringVar(&req.DisplayName, "display-name", "", "`name` shown in lookups and in the audit log")
 	f.Var(cli.NonEmptyFlag{To: &req.Type}, "type", "`type` of the token: service or batch (default: the role's, or service)")
-	orphan := f.Bool("orphan", false, "create a token that survives revocation of the current token")
+	orphan := f.Bool("orphan", false, "create a token that outlives the current token")
 	noDefault := f.Bool("no-default-policy", false, "do not attach the default policy")
 	renewable := f.Bool("renewable", true, "allow the token to be renewed")
 	return c.Action(cli.Wrappable(cli.Idempotent(cmd)), func(ctx context.Context, _ []string) error {

@@ -19,11 +19,17 @@ func newTokenRevokeCommand(c *cli.Env) *cobra.Command {
 --self or --accessor, or pass - to read it from a hidden prompt or stdin. The
 command also succeeds if the token no longer exists.
 
+If you type the command, it names the token, counts its child tokens, and asks
+you to confirm. --keep-children turns the child tokens into orphans instead of
+revoking them, except for batch tokens and console sessions. It requires update
+and sudo on auth/token/revoke-orphan.
+
 --path revokes all tokens that were issued at or below a path, including the
 batch tokens of logins at that path. "signet token lookup" shows a token's
 creation path. --path requires sudo. Secret IDs stay valid, so clients that have
 one can log in again.`,
 		Example: `  signet token revoke --accessor "$ACCESSOR"
+  signet token revoke --self --keep-children
   signet token revoke --path auth/approle/login
   signet token revoke --path auth/token/create/ci`,
 	}
@@ -33,23 +39,24 @@ one can log in again.`,
 	self := cmd.Flags().Bool("self", false, "revoke the current token")
 	path := cli.AddNonEmptyFlag(cmd, "path", "revoke all tokens that were issued at or below this `path`")
 	cli.Single(cmd, "path")
-	keep := cmd.Flags().Bool("keep-children", false, "don't revoke the token's child tokens (only with -)")
+	keep := cmd.Flags().Bool("keep-children", false, "don't revoke the token's child tokens")
 	confirm := cli.NewConfirmer(c, cmd)
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if chosen := countTrue(w.stdin, *w.accessor != "", *self, *path != ""); chosen != 1 {
 			return cli.Usage(cmd, "select the token with exactly one of -, --accessor, --self, or --path")
 		}
-		if *keep && !w.stdin {
-			return cli.Usage(cmd, "--keep-children requires the token itself; pass - to type it or pipe it in")
+		if *keep && *path != "" {
+			return cli.Usage(cmd, "--keep-children can't be used with --path; select a single token")
 		}
 		cl, missed, err := connectToRevoke(c)
 		if err != nil {
 			return err
 		}
 		if *path != "" {
-			const loss = "this permanently revokes all tokens that were issued at or below %q, and their child tokens"
-			if err := confirm.Askf(ctx, "yes", loss, *path); err != nil {
-				return err
+			if confirm.WillAsk() {
+				if err := confirmPath(ctx, c, cl, *path); err != nil {
+					return err
+				}
 			}
 
 			n, err := cl.Token().RevokePath(ctx, *path)
@@ -59,17 +66,17 @@ one can log in again.`,
 			return c.Print(wire.RevokedTokens{Tokens: n}, cli.Line(fmt.Sprint("service tokens revoked: ", n)))
 		}
 
-		var token client.Secret
-		if w.stdin {
-			if token, err = c.ReadSecret(ctx, "token"); err != nil {
+		r := &revocation{c: c, cl: cl, selector: w, keep: *keep}
+		if r.token, err = w.read(ctx, c); err != nil {
+			return err
+		}
+		if confirm.WillAsk() {
+			if err := r.checkAndConfirm(ctx); err != nil {
 				return err
 			}
 		}
-		if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", revokedTokens(w, *keep)); err != nil {
-			return err
-		}
 
-		if err := revoke(ctx, cl, w, token, *keep); isGone(err) {
+		if err := r.send(ctx); isGone(err) {
 			c.Note("warning: nothing was revoked: the token has expired, was revoked, or was mistyped")
 			*missed = true
 		} else if err != nil {
@@ -78,7 +85,7 @@ one can log in again.`,
 		if *missed {
 			return c.Print(map[string]bool{"revoked": false}, cli.Line("there was no such token"))
 		}
-		return c.Print(map[string]bool{"revoked": true}, cli.Outcome("revoked", "revoked %s", revokedTokens(w, *keep)))
+		return c.Print(map[string]bool{"revoked": true}, cli.Outcome("revoked", "revoked %s", r.outcome()))
 	})
 }
 
@@ -94,31 +101,6 @@ func connectToRevoke(c *cli.Env) (_ *client.Client, missed *bool, _ error) {
 	}
 	cl, err := c.ConnectWith(cfg)
 	return cl, missed, err
-}
-
-// revokedTokens describes what revoke revokes.
-func revokedTokens(w *tokenSelector, keepChildren bool) string {
-	switch {
-	case *w.accessor != "":
-		return "the token with this accessor and all of its child tokens"
-	case !w.stdin:
-		return "your current token and all of its child tokens"
-	case keepChildren:
-		return "the token, but not its child tokens"
-	}
-	return "the token and all of its child tokens"
-}
-
-func revoke(ctx context.Context, cl *client.Client, w *tokenSelector, token client.Secret, keepChildren bool) error {
-	switch {
-	case *w.accessor != "":
-		return cl.Token().RevokeAccessor(ctx, *w.accessor)
-	case !w.stdin:
-		return cl.Token().RevokeSelf(ctx)
-	case keepChildren:
-		return cl.Token().RevokeOrphan(ctx, token)
-	}
-	return cl.Token().Revoke(ctx, token)
 }
 
 // isGone reports whether err means that a credential does not exist, but may have existed. It goes by the

@@ -31,7 +31,7 @@ func authRows(auth *wire.Auth) []cli.Row {
 	return []cli.Row{
 		{"accessor", auth.Accessor},
 		{"policies", auth.Policies},
-		{"lifetime", cli.Seconds(auth.LeaseDuration, "does not expire")},
+		{"lifetime", lifetimeCell(auth)},
 		{"renewable", auth.Renewable},
 		{"orphan", auth.Orphan},
 		{"uses", uses(auth.NumUses)},
@@ -40,6 +40,15 @@ func authRows(auth *wire.Auth) []cli.Row {
 	}
 }
 
+func lifetimeCell(auth *wire.Auth) cli.Variant {
+	own := cli.Seconds(auth.LeaseDuration, "does not expire")
+	if auth.EffectiveExpireTime == nil {
+		return cli.Variant{Piped: own, Terminal: own}
+	}
+	return cli.Variant{Piped: own, Terminal: roughly(auth.EffectiveTTL) + ", because it expires with its parent"}
+}
+
+// tokenRows returns the rows that scripts read. A person gets tokenSummary.
 func tokenRows(d wire.TokenData) []cli.Row {
 	expires := "never"
 	if d.ExpireTime != nil {

@@ -209,7 +209,15 @@ still waiting for one. Requires the sudo capability.`,
 		}
 
 		const loss = "this permanently revokes all wrapping tokens of the owner %s; the wrapped responses are lost"
-		if err := confirm.Askf(ctx, "yes", loss, args[0]); err != nil {
+		effect := func() string {
+			list, err := cl.Wrapping().Owners(ctx)
+			isOwner := func(owner wire.WrappingOwner) bool { return strings.EqualFold(owner.ID, args[0]) }
+			if err == nil && list.Omitted == 0 && !slices.ContainsFunc(list.Owners, isOwner) {
+				return ""
+			}
+			return fmt.Sprintf(loss, cli.Printable(args[0]))
+		}
+		if err := confirm.Ask(ctx, "yes", effect); err != nil {
 			return err
 		}
 

@@ -66,13 +66,30 @@ func (a *Adoption) Check(incompatible ...string) error {
 	return nil
 }
 
-// Confirm asks a person before a real adoption. kind is "key" or "issuer".
-func (a *Adoption) Confirm(ctx context.Context, kind, name string) error {
-	if a.DryRun.Value {
+// Send calls send, which must put the adoption's current fields into its request. Before a real adoption, a person
+// gets a dry run and then a prompt. kind is "key" or "issuer".
+func (a *Adoption) Send(ctx context.Context, kind, name string, send func(context.Context) error) error {
+	if !a.DryRun.Value {
+		const loss = "this permanently assigns the device key %q to the %s %q; you can never adopt " +
+			"it again, and all later versions must be device keys too"
+		check := func() error { return a.rehearse(ctx, send) }
+		if err := a.confirmer.After(check).Askf(ctx, name, loss, a.Key.Value, kind, name); err != nil {
+			return err
+		}
+	}
+	return a.Explain(ctx, send(ctx))
+}
+
+func (a *Adoption) rehearse(ctx context.Context, send func(context.Context) error) error {
+	requested := a.DryRun
+	a.DryRun = wire.BoolOf(true)
+	err := send(cli.ForDryRun(ctx))
+	a.DryRun = requested
+
+	if cli.CodeOf(err) == wire.ApprovalRequired { // only the real request asks the approvers
 		return nil
 	}
-	return a.confirmer.Askf(ctx, name, "this permanently assigns the device key %q to the %s %q; you can never adopt "+
-		"it again, and all later versions must be device keys too", a.Key.Value, kind, name)
+	return a.Explain(ctx, err)
 }
 
 // Explain adds what the server can't say to the error of an adoption.

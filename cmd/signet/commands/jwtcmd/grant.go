@@ -225,7 +225,7 @@ login, or all logins of a user or a client, use "signet jwt revoke".`,
 		if err := requireFlags(cmd, "sub", "client-id"); err != nil {
 			return err
 		}
-		if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", revokedBy(req)); err != nil {
+		if err := confirmRevocation(ctx, confirm, j, args[0], revokedBy(req)); err != nil {
 			return err
 		}
 

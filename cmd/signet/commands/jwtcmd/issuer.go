@@ -278,7 +278,8 @@ A key in an HSM remains there until you delete it with the vendor's tool.`,
 					"but Signet can never adopt them again", args[0], old.Device)
 			}
 		}
-		if err := confirm.AskIfGraceIsShort(ctx, args[0], grace, loss); err != nil {
+		check := func() error { return checkIssuerDeletable(ctx, j, args[0]) }
+		if err := confirm.After(check).AskIfGraceIsShort(ctx, args[0], grace, loss); err != nil {
 			return err
 		}
 

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/commands/devicecmd"
 )
 
-// deviceKey checks the flags of an adoption, has a person confirm it, and returns the key for the request.
-func (f *importFlags) deviceKey(ctx context.Context, cmd *cobra.Command, issuer string) (*wire.IssuerImport, error) {
+// deviceKey checks the flags of an adoption, and returns the key for the request.
+func (f *importFlags) deviceKey(cmd *cobra.Command) (*wire.IssuerImport, error) {
 	if err := f.adoption.Check("import", "line-break", "pad-secret"); err != nil {
 		return nil, err
 	}
@@ -24,26 +24,30 @@ func (f *importFlags) deviceKey(ctx context.Context, cmd *cobra.Command, issuer 
 	key := &wire.IssuerImport{
 		Device:    f.adoption.Device,
 		DeviceKey: f.adoption.Key,
-		DryRun:    f.adoption.DryRun,
 		TokenTTL:  f.ttl,
 	}
 	if f.kid != "" {
 		key.KID = wire.StringOf(f.kid)
 	}
-	return key, f.adoption.Confirm(ctx, "issuer", issuer)
+	return key, nil
 }
 
 func (f *importFlags) createWithDeviceKey(
 	ctx context.Context, cmd *cobra.Command, j client.JWT, name string, req wire.IssuerRequest,
 ) (err error) {
-	req.Import, err = f.deviceKey(ctx, cmd, name)
+	req.Import, err = f.deviceKey(cmd)
 	if err != nil {
 		return err
 	}
 
-	issuer, err := j.WriteIssuer(ctx, name, req)
+	var issuer wire.IssuerData
+	err = f.adoption.Send(ctx, "issuer", name, func(ctx context.Context) (err error) {
+		req.Import.DryRun = f.adoption.DryRun
+		issuer, err = j.WriteIssuer(ctx, name, req)
+		return err
+	})
 	if err != nil {
-		return f.adoption.Explain(ctx, err)
+		return err
 	}
 	return f.adoption.Print(issuer, issuer.Adoption, issuerTable(f.env, issuer))
 }
@@ -51,14 +55,19 @@ func (f *importFlags) createWithDeviceKey(
 func (f *importFlags) rotateToDeviceKey(
 	ctx context.Context, cmd *cobra.Command, j client.JWT, name string, req wire.RotateIssuerRequest,
 ) (err error) {
-	req.Import, err = f.deviceKey(ctx, cmd, name)
+	req.Import, err = f.deviceKey(cmd)
 	if err != nil {
 		return err
 	}
 
-	rotation, err := j.RotateWith(ctx, name, req)
+	var rotation wire.RotationData
+	err = f.adoption.Send(ctx, "issuer", name, func(ctx context.Context) (err error) {
+		req.Import.DryRun = f.adoption.DryRun
+		rotation, err = j.RotateWith(ctx, name, req)
+		return err
+	})
 	if err != nil {
-		return f.adoption.Explain(ctx, err)
+		return err
 	}
 	return f.adoption.Print(rotation, rotation.Adoption, rotationTable(rotation, time.Now()))
 }

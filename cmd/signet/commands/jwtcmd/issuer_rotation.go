@@ -131,7 +131,8 @@ func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
 			old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer is asked too
 			return fmt.Sprintf(loss, issuer) + devicecmd.Remains(deviceOf(old, isPending))
 		}
-		if err := confirm.Ask(ctx, issuer, effect); err != nil {
+		check := func() error { return checkRotating(ctx, j, issuer) }
+		if err := confirm.After(check).Ask(ctx, issuer, effect); err != nil {
 			return wire.RotationData{}, err
 		}
 
@@ -259,6 +260,9 @@ capability.` + kidHelp,
 		}
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		if !*dry && !*yes {
+			if err := checkCompromise(ctx, j, args[0], kid, *reason); err != nil {
+				return err
+			}
 			effect := "this permanently invalidates every token that " + cli.Printable(args[0]) + " signed with this kid" +
 				deviceCompromiseEffect(ctx, j, args[0], kid)
 			if err := c.Confirm(ctx, effect, args[0]); err != nil {
@@ -332,7 +336,8 @@ For other state changes, use the rotate, activate, and compromise commands.` + k
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		effect := func() string { return stateEffect(ctx, j, args[0], kid, args[2]) }
-		if err := confirm.Ask(ctx, args[0], effect); err != nil {
+		check := func() error { return checkIssuerState(ctx, j, args[0], kid, args[2]) }
+		if err := confirm.After(check).Ask(ctx, args[0], effect); err != nil {
 			return err
 		}
 

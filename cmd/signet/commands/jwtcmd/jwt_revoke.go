@@ -64,7 +64,7 @@ or "signet grant refresh".` + UntrustedTokenHelp,
 		case named && len(args) > 1:
 			return cli.Usage(cmd, "a token cannot be combined with --jti, --sub or --client-id: name one thing to revoke")
 		case named:
-			if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", revokedBy(req)); err != nil {
+			if err := confirmRevocation(ctx, confirm, j, args[0], revokedBy(req)); err != nil {
 				return err
 			}
 			out, err = j.Revoke(ctx, args[0], req)
@@ -121,7 +121,7 @@ func revokeInput(
 	if len(refresh) == 1 {
 		loss = "the token's login, and the user's access tokens for that client"
 	}
-	if err := confirm.Askf(ctx, "yes", "this permanently revokes %s", loss); err != nil {
+	if err := confirmRevocation(ctx, confirm, j, args[0], loss); err != nil {
 		return out, err
 	}
 

@@ -3,6 +3,8 @@ package mountcmd
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,20 +46,24 @@ deleted immediately.`,
 	})
 }
 
+// tokenMount needs no confirmation, because the server never disables or moves it.
+const tokenMount = "auth/token"
+
 // confirmDisable asks a person before a mount is disabled, unless there is the usual time to undo that.
 func confirmDisable(ctx context.Context, q *cli.Confirmer, m client.Mounts, path string, grace wire.Duration) error {
 	path = strings.Trim(path, "/")
+	if !q.WillAsk() || path == tokenMount {
+		return nil
+	}
+	if _, err := m.Read(ctx, path); notMounted(err) {
+		return nil
+	}
+
 	if !isAuthPath(path) {
 		return q.AskIfGraceIsShort(ctx, path, grace, "all keys of the engine "+path)
 	}
-
-	return q.Ask(ctx, path, func() string {
-		if _, err := m.Read(ctx, path); notMounted(err) {
-			return ""
-		}
-		return "this permanently deletes the auth method " + cli.Printable(path) +
-			" with its settings and roles, and revokes all tokens that it issued"
-	})
+	return q.Askf(ctx, path, "this permanently deletes the auth method %s with its settings and roles, "+
+		"and revokes all tokens that it issued", path)
 }
 
 // disable calls remove for the mount at path, and prints the result.
@@ -98,9 +104,11 @@ func listDeleted(ctx context.Context, c *cli.Env, m client.Mounts) error {
 	return c.Print(wire.DeletedMounts{Mounts: gone}, cli.Columns(rows...))
 }
 
+const accessorHint = "give the accessor, not the path; see it with: signet mount list --deleted"
+
 func withAccessorHint(err error) error {
 	if errors.Is(err, client.ErrBadName) || cli.CodeOf(err) == wire.NotFound {
-		return cli.WithHints(err, "give the accessor, not the path; see it with: signet mount list --deleted")
+		return cli.WithHints(err, accessorHint)
 	}
 	return err
 }
@@ -136,6 +144,9 @@ func newDestroyCommand(c *cli.Env) *cobra.Command {
 				"but stdin isn't a terminal", "confirm with: --yes")
 		}
 		if !*yes {
+			if err := checkDisabled(ctx, m, args[0]); err != nil {
+				return err
+			}
 			if err := c.Confirm(ctx,
 				"this permanently destroys all keys of the engine "+cli.Printable(args[0])+", "+
 					"so data that they encrypted can't be decrypted again", args[0]); err != nil {
@@ -148,4 +159,17 @@ func newDestroyCommand(c *cli.Env) *cobra.Command {
 		return c.Print(cli.DeleteResult{Deleted: args[0], Destroyed: true},
 			cli.Outcome("destroyed: "+cli.Printable(args[0]), "destroyed all keys of the engine %s", args[0]))
 	})
+}
+
+// checkDisabled returns an error if no disabled engine has the accessor.
+func checkDisabled(ctx context.Context, m client.Mounts, accessor string) error {
+	gone, err := m.Deleted(ctx)
+	if err != nil {
+		return cli.Obstacle(err)
+	}
+
+	if !slices.ContainsFunc(gone, func(d wire.DeletedMount) bool { return d.Accessor == accessor }) {
+		return cli.WithHints(fmt.Errorf("no disabled engine has the accessor %q", accessor), accessorHint)
+	}
+	return nil
 }

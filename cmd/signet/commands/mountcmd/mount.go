@@ -3,6 +3,7 @@ package mountcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -164,9 +165,10 @@ method revokes its tokens. Requires the sudo capability.`,
 	}
 	confirm := cli.NewConfirmer(c, cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
-		if isAuthPath(args[0]) {
+		if isAuthPath(args[0]) && strings.Trim(args[0], "/") != tokenMount {
+			check := func() error { return checkMovable(ctx, m, args[0], args[1]) }
 			const loss = "moving the auth method %s permanently revokes all tokens that it issued"
-			if err := confirm.Askf(ctx, "yes", loss, args[0]); err != nil {
+			if err := confirm.After(check).Askf(ctx, "yes", loss, args[0]); err != nil {
 				return err
 			}
 		}
@@ -176,6 +178,20 @@ method revokes its tokens. Requires the sudo capability.`,
 		}
 		return printDone(c, "moved", "moved "+args[0]+" to", args[1])
 	})
+}
+
+// checkMovable returns an error if an auth method is missing, or can't have the new path.
+func checkMovable(ctx context.Context, m client.Mounts, from, to string) error {
+	if !isAuthPath(to) {
+		return fmt.Errorf("can't move an auth method to %q because its path must begin with auth/", to)
+	}
+	if _, err := m.Read(ctx, from); err != nil {
+		return cli.Obstacle(err)
+	}
+	if _, err := m.Read(ctx, to); err == nil {
+		return fmt.Errorf("can't move the auth method to %q because that path is in use", to)
+	}
+	return nil
 }
 
 func newReadCommand(c *cli.Env) *cobra.Command {

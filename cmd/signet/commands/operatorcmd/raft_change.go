@@ -3,10 +3,12 @@ package operatorcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -25,7 +27,8 @@ empty data directory, and it rejoins automatically.`,
 	})
 	confirmer := cli.NewConfirmer(c, cmd)
 	remove := func(r client.Raft, ctx context.Context, nodeID string) error {
-		err := confirmer.Ask(ctx, nodeID, func() string {
+		check := func() error { return checkRemovable(ctx, r, nodeID) }
+		err := confirmer.After(check).Ask(ctx, nodeID, func() string {
 			return "this permanently removes node " + cli.Printable(nodeID) + " from the cluster: it stops handling " +
 				"requests, its audit log is no longer searched, and it can rejoin only with an empty data directory " +
 				"and a new join token"
@@ -36,6 +39,23 @@ empty data directory, and it rejoins automatically.`,
 		return removeNode(ctx, c, r, nodeID)
 	}
 	return memberCommand(c, cmd, "removed", "removed node %s from the cluster", remove)
+}
+
+// checkRemovable returns an error if the cluster has no such node, or no other one.
+func checkRemovable(ctx context.Context, r client.Raft, nodeID string) error {
+	cluster, err := r.Configuration(ctx)
+	if err != nil {
+		return cli.Obstacle(err)
+	}
+
+	if !slices.ContainsFunc(cluster.Servers, func(s wire.RaftServer) bool { return s.NodeID == nodeID }) {
+		return cli.WithHints(fmt.Errorf("there is no node %q in the cluster", nodeID),
+			"see the nodes with: signet operator raft list")
+	}
+	if len(cluster.Servers) == 1 {
+		return fmt.Errorf("can't remove the node %q because it is the cluster's only node", nodeID)
+	}
+	return nil
 }
 
 // removeNode removes a node from the cluster. A node refuses to remove itself, so a request that

@@ -3,6 +3,7 @@ package operatorcmd
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -254,6 +255,9 @@ Nodes that have already joined with the token stay in the cluster.`,
 			id = parts[1]
 		}
 		err = confirmer.Ask(ctx, "yes", func() string {
+			if list, err := cl.Raft().JoinTokens(ctx); err == nil && !slices.Contains(list.Keys, id) {
+				return ""
+			}
 			return "this permanently revokes the join token: no node can use it to join, " +
 				"or to rejoin after losing its data"
 		})

@@ -82,7 +82,7 @@ whether the backup was decrypted. Add --require-open to exit with 4 if it wasn't
 		}
 		defer func() { _ = f.Close() }()
 		if !*dry && !*yes {
-			if err := confirmRestore(ctx, c, args[0]); err != nil {
+			if err := confirmRestore(ctx, c, f, args[0], *force); err != nil {
 				return err
 			}
 		}
@@ -98,12 +98,34 @@ whether the backup was decrypted. Add --require-open to exit with 4 if it wasn't
 	})
 }
 
-func confirmRestore(ctx context.Context, c *cli.Env, path string) error {
+func confirmRestore(ctx context.Context, c *cli.Env, f *os.File, path string, force bool) error {
 	if !c.Interactive() {
 		return cli.UsageError("a restore changes the whole cluster, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
 	}
+	if err := checkRestorable(ctx, c, f, force); err != nil {
+		return err
+	}
 	return c.Confirm(ctx, "this reverts the whole cluster's policies, roles, and settings to the backup "+cli.Printable(path)+", and permanently revokes the "+
 		"tokens and secret IDs that were created after it", filepath.Base(path))
+}
+
+// checkRestorable does a dry run, unless the backup comes from a pipe, which can be read only once.
+func checkRestorable(ctx context.Context, c *cli.Env, f *os.File, force bool) error {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+
+	cl, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	if _, err := sendRestore(ctx, c, cl, f, client.RestoreOptions{DryRun: true, Force: force}); err != nil {
+		return err
+	}
+
+	_, err = f.Seek(0, io.SeekStart)
+	return err
 }
 
 // sendRestore uploads the backup while reporting progress.

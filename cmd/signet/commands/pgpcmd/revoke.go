@@ -3,10 +3,12 @@ package pgpcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -27,7 +29,8 @@ as compromised with "signet key state".`,
 		if err != nil || number < 1 {
 			return cli.Usage(cmd, "VERSION must be the number of a key version")
 		}
-		if err := confirm.AskAtTerminal(ctx, k.Name, func() string {
+		check := func() error { return k.checkCertified(ctx, number) }
+		if err := confirm.After(check).AskAtTerminal(ctx, k.Name, func() string {
 			return fmt.Sprintf("this permanently invalidates all OpenPGP signatures of version %d of %q", number, k.Name)
 		}); err != nil {
 			return err
@@ -39,4 +42,17 @@ as compromised with "signet key state".`,
 		c.Note("to tell your verifiers, publish the output of: signet pgp export " + k.Args("--key-version", args[1]))
 		return printCertificates(c, data)
 	})
+}
+
+// checkCertified returns an error if the key has no OpenPGP certificate for a version.
+func (k key) checkCertified(ctx context.Context, number int) error {
+	data, err := k.transit.ReadOpenPGP(ctx, k.Name)
+	if err != nil {
+		return cli.Obstacle(err)
+	}
+
+	if !slices.ContainsFunc(data.Certificates, func(c wire.OpenPGPCertificate) bool { return c.Version == number }) {
+		return fmt.Errorf("version %d of %q has no OpenPGP certificate", number, k.Name)
+	}
+	return nil
 }

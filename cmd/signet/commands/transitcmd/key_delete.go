@@ -49,7 +49,8 @@ If you type the command, it shows the key's last use and asks you to confirm.`,
 			return destroyKey(ctx, c, cmd, t, args[0])
 		}
 
-		err := confirmer.Ask(ctx, args[0], func() string {
+		check := func() error { return checkDeletable(ctx, cmd, t, args[0]) }
+		err := confirmer.After(check).Ask(ctx, args[0], func() string {
 			return "this disables the key " + cli.Printable(args[0]) + " now, and destroys it after the grace period " +
 				"unless you undelete it" + lossOfKey + devicecmd.Remains(deviceOfKey(ctx, t, args[0])) +
 				keyLastUse(ctx, c, cmd, args[0])
@@ -91,6 +92,9 @@ func destroyKey(ctx context.Context, c *cli.Env, cmd *cobra.Command, t client.Tr
 		return cli.UsageError("--now destroys the key permanently, and there is no terminal to confirm on", "confirm with: --now --yes")
 	}
 	if !confirmed {
+		if err := checkDeletable(ctx, cmd, t, name); err != nil {
+			return err
+		}
 		effect := "this permanently destroys the key " + cli.Printable(name) + " with all of its versions" + lossOfKey
 		effect += devicecmd.Remains(deviceOfKey(ctx, t, name))
 		if err := c.Confirm(ctx, effect+keyLastUse(ctx, c, cmd, name), name); err != nil {
@@ -132,7 +136,8 @@ If you type the command, it shows their last use and asks you to confirm.`,
 			return wire.KeyData{}, cli.Usage(cmd, "--min-available-version is required, and must be at least 1")
 		}
 
-		err := confirmer.Ask(ctx, name, func() string {
+		check := func() error { return checkTrimmable(ctx, cmd, t, name, *from) }
+		err := confirmer.After(check).Ask(ctx, name, func() string {
 			if *from == 1 {
 				return ""
 			}

@@ -37,18 +37,18 @@ func addAdoption(c *cli.Env, cmd *cobra.Command) *devicecmd.Adoption {
 // adopt confirms an adoption, has write send it, and prints the result.
 func adopt(
 	ctx context.Context, adoption *devicecmd.Adoption, label *importLabel, name string,
-	write func(kid wire.String) (wire.KeyData, error),
+	write func(ctx context.Context, kid wire.String) (wire.KeyData, error),
 ) error {
-	if err := adoption.Confirm(ctx, "key", name); err != nil {
+	var key wire.KeyData
+	err := adoption.Send(ctx, "key", name, func(ctx context.Context) (err error) {
+		key, err = label.send("", func(kid wire.String) (wire.KeyData, error) { return write(ctx, kid) })
 		return err
-	}
-
-	key, err := label.send("", write)
+	})
 	if cli.CodeOf(err) == wire.ApprovalRequired {
 		return cli.WithHints(err, "once the request is approved, run this command again")
 	}
 	if err != nil {
-		return adoption.Explain(ctx, err)
+		return err
 	}
 	return adoption.Print(key, key.Adoption, keyTable(key))
 }

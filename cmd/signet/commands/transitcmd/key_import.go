@@ -84,7 +84,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		}
 
 		if adoption.Requested() {
-			return adopt(ctx, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
+			write := func(ctx context.Context, kid wire.String) (wire.KeyData, error) {
 				return t.ImportKey(ctx, args[0], wire.KeyImportRequest{
 					Type:      req.Type,
 					Device:    adoption.Device,
@@ -92,7 +92,8 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 					DryRun:    adoption.DryRun,
 					JWTKID:    kid,
 				})
-			})
+			}
+			return adopt(ctx, adoption, label, args[0], write)
 		}
 
 		file, err := readImportFile(ctx, c, t, keys, args[1], req.Type, *public)
@@ -142,14 +143,15 @@ version, or to the one in --key-version.
 	version := cmd.Flags().Int("key-version", 0, "add the private key to version `N`, which has only a public key")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		if adoption.Requested() {
-			return adopt(ctx, adoption, label, args[0], func(kid wire.String) (wire.KeyData, error) {
+			write := func(ctx context.Context, kid wire.String) (wire.KeyData, error) {
 				return t.ImportVersion(ctx, args[0], wire.KeyImportVersionRequest{
 					Device:    adoption.Device,
 					DeviceKey: adoption.Key,
 					DryRun:    adoption.DryRun,
 					JWTKID:    kid,
 				})
-			})
+			}
+			return adopt(ctx, adoption, label, args[0], write)
 		}
 
 		switch completes := cmd.Flags().Changed("key-version"); {

@@ -47,7 +47,8 @@ shows the version's last use and asks you to confirm these states.`,
 
 		state := strings.ToLower(strings.TrimSpace(args[2]))
 		subject := fmt.Sprintf("version %d of the key %s", version, cli.Printable(args[0]))
-		err = confirmer.Ask(ctx, args[0], func() string {
+		check := func() error { return checkPermanentState(ctx, cmd, t, args[0], int(version), state) }
+		err = confirmer.After(check).Ask(ctx, args[0], func() string {
 			effect := permanentEffect(subject, state)
 			if effect == "" {
 				return ""
