@@ -93,7 +93,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 					JWTKID:    kid,
 				})
 			}
-			return adopt(ctx, adoption, label, args[0], write)
+			return adopt(ctx, cmd, adoption, label, args[0], write)
 		}
 
 		file, err := readImportFile(ctx, c, t, keys, args[1], req.Type, *public)
@@ -115,10 +115,10 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 			return err
 		}
 		if *public {
-			return printChangedKey(c, key, "imported the public key into "+key.Name)
+			return printChangedKey(c, cmd, key, "imported the public key into "+key.Name)
 		}
 		keyfile.NoteImported(c, args[1])
-		return c.Print(key, keyTable(key))
+		return c.Print(key, keyTable(key, mountOf(cmd)))
 	})
 }
 
@@ -151,7 +151,7 @@ version, or to the one in --key-version.
 					JWTKID:    kid,
 				})
 			}
-			return adopt(ctx, adoption, label, args[0], write)
+			return adopt(ctx, cmd, adoption, label, args[0], write)
 		}
 
 		switch completes := cmd.Flags().Changed("key-version"); {
@@ -191,9 +191,9 @@ version, or to the one in --key-version.
 			return err
 		}
 		if *public {
-			return printChangedKey(c, key, "imported the public key into "+key.Name)
+			return printChangedKey(c, cmd, key, "imported the public key into "+key.Name)
 		}
 		keyfile.NoteImported(c, args[1])
-		return c.Print(key, keyTable(key))
+		return c.Print(key, keyTable(key, mountOf(cmd)))
 	})
 }
