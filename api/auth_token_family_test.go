@@ -59,7 +59,7 @@ func TestChildShowsWhenItExpiresWithAnAncestor(t *testing.T) {
 			seen := lookUpSelf(root, child)
 			root.List("auth/token/accessors?detail=true").
 				WantValue("data.key_info."+seen.Accessor+".effective_expire_time", expires)
-			resttest.WantEqual(t, "the child's own lifetime", seen.ExpireTime.Sub(seen.IssueTime) >= 767*time.Hour, true)
+			resttest.WantEqual(t, "the child's own lifetime", seen.ExpireTime.Sub(seen.IssueTime), 768*time.Hour)
 			resttest.WantEqual(t, "the child's login role", seen.LoginRole, "")
 
 			var longest time.Duration
@@ -79,7 +79,7 @@ func TestChildShowsWhenItExpiresWithAnAncestor(t *testing.T) {
 
 func TestLookupCountsWhatARevocationTakes(t *testing.T) {
 	t.Parallel()
-	root := resttest.Start(t)
+	root := startWithConsole(t)
 
 	parent := root.TokenWithPolicy("maker", createsTokens)
 	child := root.As(parent).CreateToken(`{"display_name":"ci"}`)

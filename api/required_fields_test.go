@@ -20,6 +20,7 @@ var needsOneOf = []string{
 	"auth/approle/role/{role}/policies",
 	"auth/jwt/config",
 	"auth/oidc/config",
+	"auth/token/revoke-orphan",
 	"jwt/issuers/{issuer}/clients/{client}", // redirect_uris, or other grant_types
 	"jwt/issuers/{issuer}/state",
 	"jwt/status/{issuer}",

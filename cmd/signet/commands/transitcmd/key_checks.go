@@ -17,7 +17,7 @@ import (
 // The checks in this file precede a prompt. They find the usual mistakes, and leave the rest to the server.
 
 func keyPath(cmd *cobra.Command, name string) cli.KeyPath {
-	return cli.KeyPath{Mount: cmd.Flag("mount").Value.String(), Name: name}
+	return cli.KeyPath{Mount: mountOf(cmd), Name: name}
 }
 
 func checkDeletable(ctx context.Context, cmd *cobra.Command, t client.Transit, name string) error {
@@ -52,7 +52,8 @@ func checkTrimmable(ctx context.Context, cmd *cobra.Command, t client.Transit, n
 	case keepFrom > min(key.MinDecryptionVersion, key.MinEncryptionVersion):
 		flags := fmt.Sprintf("--min-decryption-version %d --min-encryption-version %d",
 			max(keepFrom, key.MinDecryptionVersion), max(keepFrom, key.MinEncryptionVersion))
-		return cli.WithHints(fmt.Errorf("can't trim the key %q because its minimum versions are below %d", name, keepFrom),
+		return cli.WithHints(
+			fmt.Errorf("can't trim the key %q because its minimum versions are below %d", name, keepFrom),
 			"raise them first with: signet key config "+keyPath(cmd, name).Args(flags))
 	}
 	return nil
