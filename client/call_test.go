@@ -116,7 +116,7 @@ func TestEveryCall(t *testing.T) {
 		{"delete key", reply(204, ""), func(c *Client) (any, error) { return nil, c.Transit("").DeleteKey(ctx, "web") }, seen{"DELETE", "/v1/transit/keys/web?undelete=true", canary, ""}, "<nil>"},
 		{"sign", data(`{"signature":"vault:v1:AA==","key_version":1}`), func(c *Client) (any, error) {
 			return c.Transit("").Sign(ctx, "web", wire.SignRequest{Input: wire.BytesOf(nil)})
-		}, seen{"POST", "/v1/transit/sign/web", canary, `{"input":""}`}, "{vault:v1:AA== 1 }"},
+		}, seen{"POST", "/v1/transit/sign/web", canary, `{"input":""}`}, "{vault:v1:AA== 1  <nil> }"},
 		{"sign batch", data(`{"batch_results":[{"error":"no","code":"bad_request","reference":"r"}]}`), func(c *Client) (any, error) {
 			out, err := c.Transit("").SignBatch(ctx, "web", wire.SignRequest{BatchInput: []wire.SignItem{{Reference: "r"}}})
 			return out[0].Code, err
