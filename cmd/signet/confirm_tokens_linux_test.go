@@ -23,6 +23,7 @@ func TestTokenPromptsSayWhatIsLost(t *testing.T) {
 		return parent.script("signet token create --field client_token " + flags)
 	}
 	root := s.script("signet token lookup --field accessor")
+	once := s.as(create(s, "--policy janitor --orphan --num-uses 1"))
 	staffToken := create(s, "--policy staff --orphan --ttl 8h --renewable=false")
 	staff := s.as(staffToken)
 	maker := s.as(create(s, "--policy maker --orphan"))
@@ -53,6 +54,9 @@ func TestTokenPromptsSayWhatIsLost(t *testing.T) {
 	auditor.typed("token revoke --self", "yes", 0, "no child tokens")
 	job := s.as(create(maker, "--num-uses 1"))
 	job.typed("token revoke --self", "no", 0, "revoked your current token")
+
+	once.typed("token revoke --accessor "+gateway.script("signet token lookup --field accessor"), "yes",
+		cli.ExitError, "limited-use token")
 }
 
 func TestCommandsCheckBeforeTheyAsk(t *testing.T) {

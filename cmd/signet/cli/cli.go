@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // Env holds the standard streams and the output format, which all commands share.
@@ -29,6 +30,7 @@ type Env struct {
 
 	warnedOfAddress bool // a command may connect several times
 	promptedSecret  bool // whether the command has read from a hidden prompt
+	confirmed       bool // whether a person has confirmed the command
 
 	logins            *ownLogins // set by Execute
 	hasIdempotencyKey bool
@@ -167,6 +169,10 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	err := c.execute(ctx, root, args)
 	c.discardExtraInput(ctx)
 	code := report(c.Stderr, err)
+	if c.confirmed && CodeOf(err) == wire.InvalidToken {
+		_, _ = io.WriteString(c.Stderr, "hint: the checks before the prompt consume uses of a limited-use token; "+
+			"to skip them, add --yes\n")
+	}
 	if hint := typographyHint(args); hint != "" && (code == ExitUsage || errors.Is(err, fs.ErrNotExist)) && !strings.Contains(err.Error(), "typographic") {
 		_, _ = io.WriteString(c.Stderr, "hint: "+hint+"\n")
 	}

@@ -174,6 +174,7 @@ func (c *Env) Choose(ctx context.Context, warning, word string, others ...string
 		if text != word && !slices.Contains(others, text) {
 			return "", UsageError("not confirmed; nothing was done", "")
 		}
+		c.confirmed = true
 		return text, nil
 	}
 }

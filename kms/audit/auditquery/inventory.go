@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -108,7 +109,8 @@ func inventory(st *state.State, now time.Time, q *inventoryQuery) wire.AuditInve
 	for _, accessor := range st.Accessors() {
 		if t := st.TokenByAccessor(accessor); t != nil && t.Root() && !t.Expired(now.UnixNano()) {
 			out.RootTokens = append(out.RootTokens, wire.AuditRootToken{
-				Accessor: t.Accessor, DisplayName: t.DisplayName, Created: timeOf(t.Created), Expires: timeOf(t.Expire),
+				Accessor: t.Accessor, DisplayName: t.DisplayName, Created: timeOf(t.Created),
+				Expires: timeOf(realExpiry(st, t)),
 			})
 		}
 	}
@@ -165,4 +167,14 @@ func timeOf(nanos int64) time.Time {
 		return time.Time{}
 	}
 	return time.Unix(0, nanos).UTC()
+}
+
+// realExpiry returns when t or the first of its ancestors expires, or 0 if none of them does.
+func realExpiry(st *state.State, t *authstate.Token) (expire int64) {
+	for ; t != nil; t = st.Token(t.Parent) {
+		if t.Expire != 0 && (expire == 0 || t.Expire < expire) {
+			expire = t.Expire
+		}
+	}
+	return expire
 }

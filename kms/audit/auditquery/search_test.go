@@ -240,3 +240,20 @@ func TestInventory(t *testing.T) {
 		}
 	}
 }
+
+func TestInventoryShowsWhenARootTokenReallyExpires(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	parent, parentInfo := n.Token(auth.TokenRequest{TTL: time.Hour})
+	c := n.Call(parent, "POST", "auth/token/create")
+	_, child, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{TTL: 24 * time.Hour})
+	n.Succeeds(err)
+
+	expires := map[string]time.Time{}
+	for _, token := range auditquery.Inventory(n.Core.Replica.View().State, time.Now()).RootTokens {
+		expires[token.Accessor] = token.Expires
+	}
+	if got, want := expires[child.Accessor], expires[parentInfo.Accessor]; got.IsZero() || !got.Equal(want) {
+		t.Errorf("the child expires at %v, want its parent's time, %v", got, want)
+	}
+}

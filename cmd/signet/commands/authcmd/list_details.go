@@ -50,7 +50,7 @@ func expiresCell(t wire.TokenData) cli.Variant {
 func warnOfParents(c *cli.Env, list wire.DetailedList[wire.TokenData]) {
 	early := 0
 	for _, t := range list.KeyInfo {
-		if t.EffectiveExpireTime != nil {
+		if cutShortByParent(t) {
 			early++
 		}
 	}

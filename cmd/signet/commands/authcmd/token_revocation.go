@@ -113,7 +113,7 @@ func (r *revocation) effectOnChildren(data *wire.TokenData) string {
 
 	d := *data.Descendants
 	if d.Count == 0 && !d.More {
-		return "it has no child tokens"
+		return "it has no child tokens, unless it has created batch tokens, which also stop working"
 	}
 
 	children := descendantCount(d) + " child tokens"

@@ -18,10 +18,19 @@ func printToken(c *cli.Env, data wire.TokenData) error {
 		return c.Print(data, cli.Columns(tokenSummary(data)...))
 	}
 
-	if data.EffectiveExpireTime != nil {
+	if cutShortByParent(data) {
 		c.Note("warning: the token expires at " + expiry(data))
 	}
 	return c.Print(data, cli.Columns(tokenRows(data)...))
+}
+
+// cutShortByParent reports whether a token loses more than a minute to its parent. Less than that usually means that
+// both were given the same TTL.
+func cutShortByParent(d wire.TokenData) bool {
+	if d.EffectiveExpireTime == nil {
+		return false
+	}
+	return d.ExpireTime == nil || d.ExpireTime.Sub(*d.EffectiveExpireTime) > time.Minute
 }
 
 // tokenSummary describes a token to a person. It omits the settings that the token doesn't have.
