@@ -21,17 +21,26 @@ They cannot be shown again. The server stays sealed until it receives the
 threshold number of shares. A server with a "transit" or "exec" seal unseals
 automatically, and needs its shares to unseal only if that seal is unavailable.
 
---join-nodes also prints a standing (reusable) join token, which lets the other
-nodes of a cluster join automatically. If a server has retry_join, you can
-initialize it only from its own machine, and only while all of the listed nodes
-report that they don't belong to a cluster. If a listed name doesn't resolve
-yet, this command waits for up to a minute.`,
-		Example: "  signet operator init\n  SIGNET_ADDR=https://127.0.0.1:8200 signet operator init --join-nodes n1,n2,n3",
+--all-nodes forms a whole cluster. After it has printed the shares, it unseals
+this server, joins each other node with a single-use join token, and unseals
+that node too. List the nodes' URLs as they appear in retry_join.
+
+--join-nodes prints a standing (reusable) join token, which lets the other nodes
+join automatically once you have saved it on their machines.
+
+If a server has retry_join, you can initialize it only from its own machine, and
+only while all of the listed nodes report that they don't belong to a cluster.
+If a listed name doesn't resolve yet, this command waits for up to a minute.`,
+		Example: `  signet operator init
+  signet operator init --all-nodes https://n1:8200,https://n2:8200,https://n3:8200
+  SIGNET_ADDR=https://127.0.0.1:8200 signet operator init --join-nodes n1,n2,n3`,
 	}
 	shares := cmd.Flags().Int("shares", 5, "create `N` unseal key shares")
 	threshold := cmd.Flags().Int("threshold", 3, "require `K` of the shares to unseal the server")
 	joinNodes := cmd.Flags().StringArray("join-nodes", nil,
 		"create a standing (reusable) join token for these comma-separated node `IDS`, which must include this node's ID")
+	allNodes := cmd.Flags().StringSlice("all-nodes", nil,
+		"join and unseal the nodes at these comma-separated `URLS`, which must include this node's")
 	addPGPKeysFlag(cmd)
 	cmd.Flags().String("root-token-pgp-key", "", "encrypt the root token to the PGP public key in this `file`")
 	cli.AcceptVaultFlags(cmd, map[string]string{
@@ -40,6 +49,10 @@ yet, this command waits for up to a minute.`,
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if c.HasField() {
 			return errFieldLosesShares
+		}
+		encrypts := cmd.Flags().Changed("pgp-keys") || cmd.Flags().Changed("root-token-pgp-key")
+		if encrypts && cmd.Flags().Changed("all-nodes") {
+			return errAllNodesWithPGP
 		}
 		req, err := initRequest(cmd, *shares, *threshold)
 		if err != nil {
@@ -53,12 +66,21 @@ yet, this command waits for up to a minute.`,
 		if err != nil {
 			return err
 		}
+		var cluster *newCluster
+		if cmd.Flags().Changed("all-nodes") {
+			if cluster, err = findNewCluster(ctx, c, cl, *allNodes); err != nil {
+				return err
+			}
+		}
 		out, err := awaitDNS(ctx, c.Note, func() (*wire.InitResponse, error) { return initialize(ctx, cl, req) })
 		if err != nil {
 			return err
 		}
 		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(c, w, out, req) },
 			"without the shares, nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
+		if cluster != nil && err == nil {
+			return cluster.form(ctx, c, out)
+		}
 		if out.JoinToken.Reveal() != "" {
 			return err
 		}
