@@ -23,7 +23,9 @@ import (
 )
 
 // OperatorCommands returns the subcommands of "signet operator" that work on a stopped node's files.
-func OperatorCommands(c *cli.Env) []*cobra.Command { return []*cobra.Command{newRecoverCommand(c)} }
+func OperatorCommands(c *cli.Env) []*cobra.Command {
+	return []*cobra.Command{newPrepareCommand(c), newRecoverCommand(c)}
+}
 
 func newRecoverCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{

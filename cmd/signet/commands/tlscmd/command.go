@@ -3,9 +3,7 @@ package tlscmd
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"fmt"
 	"io"
 	"strconv"
@@ -19,6 +17,12 @@ import (
 )
 
 const day = 24 * time.Hour
+
+// The default lifetimes, in days.
+const (
+	caDays   = 3650
+	certDays = 365
+)
 
 // NewCommand returns "signet tls".
 func NewCommand(c *cli.Env) *cobra.Command {
@@ -44,14 +48,13 @@ nodes. The command never overwrites a file.`,
 		Example: "  signet tls ca --dir tls",
 		Args:    cli.ExactArgs(),
 	}
-	dir, ttl := addFlags(cmd, 3650)
+	dir, ttl := addFlags(cmd, caDays)
 	return c.Action(cmd, func(context.Context, []string) error {
 		template, err := newTemplate(ttl.Value)
 		if err != nil {
 			return err
 		}
-		template.Subject = pkix.Name{CommonName: "Signet CA " + rand.Text()[:8]} // clients tell CAs apart by name
-		template.IsCA, template.MaxPathLenZero, template.KeyUsage = true, true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
+		makeCA(template)
 		files, err := filesOf(*dir, "ca")
 		if err != nil {
 			return err
@@ -86,7 +89,7 @@ SPIFFE ID.`,
 			return cli.ExactArgs("NAME")(cmd, args[:min(1, len(args))])
 		},
 	}
-	dir, ttl := addFlags(cmd, 365)
+	dir, ttl := addFlags(cmd, certDays)
 	caDir := cli.AddNonEmptyFlag(cmd, "ca-dir", "`directory` with ca.crt and ca.key (default: --dir)")
 	forClient := cmd.Flags().Bool("client", false, "create a client certificate for the cert auth method")
 	return c.Action(cmd, func(_ context.Context, args []string) error {
@@ -111,10 +114,7 @@ SPIFFE ID.`,
 		if err != nil {
 			return err
 		}
-		if end := ca.cert.NotAfter; template.NotAfter.After(end) {
-			template.NotAfter = end
-			c.Note("warning: the certificate's lifetime was shortened, because the CA expires at " + cli.Cell(end))
-		}
+		ca.limitLifetime(c, template)
 		files, err := filesOf(*dir, args[0])
 		if err != nil {
 			return err

@@ -28,34 +28,59 @@ func setHosts(cert *x509.Certificate, name string, more []string, forClient bool
 		}
 		hosts = append(hosts, wire.ParseList(list)...)
 	}
+	return addHosts(cert, hosts, forClient)
+}
+
+func addHosts(cert *x509.Certificate, hosts []string, forClient bool) error {
 	if !forClient {
-		hosts = append(hosts, "localhost", "127.0.0.1", "::1")
+		hosts = slices.Concat(hosts, []string{"localhost", "127.0.0.1", "::1"})
 	}
-	// The last label has a letter first, so that a mistyped address is no name.
-	dnsName := regexp.MustCompile(`^(\*\.)?(\w([\w-]{0,61}\w)?\.)*[a-z]([\w-]{0,61}\w)?$`)
 	for _, given := range hosts {
 		if uri, err := url.Parse(given); forClient && err == nil && uri.Scheme != "" && uri.Host != "" && uri.User == nil {
 			cert.URIs = append(cert.URIs, uri)
 			continue
 		}
-		host := strings.TrimSuffix(strings.ToLower(given), ".")
-		ip, notIP := netip.ParseAddr(strings.Trim(host, "[]"))
-		switch ip = ip.Unmap().WithZone(""); {
-		case ip.IsUnspecified():
-			return cli.UsageError(given+" is a listen address, so clients can't connect to it", "give the addresses that clients and other nodes use")
-		case notIP != nil && (len(host) > 253 || !dnsName.MatchString(host)):
-			if strings.Contains(given, "@") {
-				given = "a HOST with '@'" // it may be a URL with a password
-			}
-			return cli.UsageError(cli.Printable(given)+" isn't a valid DNS name or IP address",
-				"omit the scheme, port, and path, and write an internationalized name in its xn-- form")
-		case notIP == nil && !slices.Contains(hostsOf(cert), ip.String()):
+
+		host, err := ParseHost(given)
+		if err != nil {
+			return err
+		}
+		if slices.Contains(hostsOf(cert), host) {
+			continue
+		}
+
+		if ip, err := netip.ParseAddr(host); err == nil {
 			cert.IPAddresses = append(cert.IPAddresses, ip.AsSlice())
-		case notIP != nil && !slices.Contains(cert.DNSNames, host):
+		} else {
 			cert.DNSNames = append(cert.DNSNames, host)
 		}
 	}
 	return nil
+}
+
+// The last label has a letter first, so that a mistyped address is no name.
+var dnsName = regexp.MustCompile(`^(\*\.)?(\w([\w-]{0,61}\w)?\.)*[a-z]([\w-]{0,61}\w)?$`)
+
+// ParseHost returns the canonical form of an IP address or a DNS name, which may start with a wildcard.
+func ParseHost(given string) (string, error) {
+	host := strings.TrimSuffix(strings.ToLower(given), ".")
+	if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil {
+		ip = ip.Unmap().WithZone("")
+		if ip.IsUnspecified() {
+			return "", cli.UsageError(given+" is a listen address, so clients can't connect to it",
+				"give the addresses that clients and other nodes use")
+		}
+		return ip.String(), nil
+	}
+
+	if len(host) <= 253 && dnsName.MatchString(host) {
+		return host, nil
+	}
+	if strings.Contains(given, "@") {
+		given = "a HOST with '@'" // it may be a URL with a password
+	}
+	return "", cli.UsageError(cli.Printable(given)+" isn't a valid DNS name or IP address",
+		"omit the scheme, port, and path, and write an internationalized name in its xn-- form")
 }
 
 func hostsOf(cert *x509.Certificate) []string {

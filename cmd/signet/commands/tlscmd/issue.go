@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -76,34 +77,83 @@ func readCA(c *cli.Env, dir string) (*authority, error) {
 	return &authority{files, cert, pair.PrivateKey}, nil
 }
 
-// issue writes a new key and its certificate, or neither. Without a CA the certificate is self-signed.
-func issue(c *cli.Env, files pairFiles, template *x509.Certificate, ca *authority) error {
+// makeCA turns a template into that of a CA.
+func makeCA(template *x509.Certificate) {
+	template.Subject = pkix.Name{CommonName: "Signet CA " + rand.Text()[:8]} // clients tell CAs apart by name
+	template.IsCA = true
+	template.MaxPathLenZero = true
+	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+}
+
+// limitLifetime makes a certificate expire no later than its CA.
+func (ca *authority) limitLifetime(c *cli.Env, template *x509.Certificate) {
+	if end := ca.cert.NotAfter; template.NotAfter.After(end) {
+		template.NotAfter = end
+		c.Note("warning: the certificate's lifetime was shortened, because the CA expires at " + cli.Cell(end))
+	}
+}
+
+// newPair creates a key and its certificate. Without a CA the certificate is self-signed.
+func newPair(template *x509.Certificate, ca *authority) (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return err
+		return tls.Certificate{}, err
 	}
 	if ca == nil {
 		ca = &authority{cert: template, key: key}
 	}
-	cert, certErr := x509.CreateCertificate(rand.Reader, template, ca.cert, key.Public(), ca.key)
-	private, keyErr := x509.MarshalPKCS8PrivateKey(key)
-	if err := errors.Join(certErr, keyErr); err != nil {
+
+	der, err := x509.CreateCertificate(rand.Reader, template, ca.cert, key.Public(), ca.key)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	leaf, err := x509.ParseCertificate(der)
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, err
+}
+
+// encodePair returns a certificate chain and its key in PEM.
+func encodePair(pair tls.Certificate) (chain, key []byte, err error) {
+	private, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
+	if err != nil {
+		return nil, nil, err
+	}
+	return encodeCertificates(pair.Certificate), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), nil
+}
+
+func encodeCertificates(certificates [][]byte) (text []byte) {
+	for _, der := range certificates {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	return text
+}
+
+// issue writes a new key and its certificate, or neither. Without a CA the certificate is self-signed.
+func issue(c *cli.Env, files pairFiles, template *x509.Certificate, ca *authority) error {
+	pair, err := newPair(template, ca)
+	if err != nil {
+		return err
+	}
+	cert, key, err := encodePair(pair)
+	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(files.KeyFile), 0o755); err != nil {
 		return err
 	}
-	if err := createPEM(c, cli.Output{Path: files.CertFile, Public: true}, "CERTIFICATE", cert); err != nil {
+	if err := createFile(c, cli.Output{Path: files.CertFile, Public: true}, cert); err != nil {
 		return err
 	}
-	if err = createPEM(c, cli.Output{Path: files.KeyFile}, "PRIVATE KEY", private); err != nil {
+	if err = createFile(c, cli.Output{Path: files.KeyFile}, key); err != nil {
 		_ = os.Remove(files.CertFile)
 	}
 	return err
 }
 
-func createPEM(c *cli.Env, to cli.Output, label string, der []byte) error {
-	err := c.WriteOutput(to, func(w io.Writer) error { return pem.Encode(w, &pem.Block{Type: label, Bytes: der}) })
+func createFile(c *cli.Env, to cli.Output, content []byte) error {
+	err := c.WriteOutput(to, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
 	if cli.IsUsage(err) { // the file exists
 		return cli.UsageError(err.Error(), "choose another --dir, because this command doesn't overwrite files")
 	}

@@ -84,6 +84,17 @@ func Load(file string) (*Config, error) {
 	return c, c.refuseDevData()
 }
 
+// Validate returns the first error in a configuration for another machine, so it doesn't check files or ports. The
+// error names the field, but no line.
+func Validate(text []byte) error {
+	c := &Config{file: "signet.hcl"}
+	err := c.decode(text)
+	if first, ok := errors.AsType[*lineError](err); ok {
+		return first.err
+	}
+	return err
+}
+
 // Prepare readies a start. It loads the certificate and tries the addresses, and only then creates the data directory.
 func (c *Config) Prepare() error {
 	if err := c.collectErrors(nil, errors.Join(c.loadTLS(), c.checkAddresses(c.heldByNode))); err != nil {

@@ -1,0 +1,200 @@
+//go:build linux || darwin
+
+package servercmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/tlscmd"
+)
+
+const prepareHelp = `Writes a folder for each node of a new cluster, without contacting any machine.
+It contains the node's TLS certificate and key, a configuration with backups and
+audit retention, and install.sh, which installs those files for the Debian
+package and starts the service. The command also writes signet.env for the CLI,
+and prometheus.yml. It never overwrites a file. See docs/production.md.
+
+A HOST is the DNS name or IP address at which clients and the other nodes reach
+a node. If you add a port other than 8200, the next port becomes the cluster
+port. A node is named after the first part of its DNS name. To choose another
+name, write NAME=HOST.
+
+You must choose when nodes delete their audit records, with --audit-keep-for,
+--audit-keep-size, or both. A node with a full audit disk stops signing.
+
+By default, the command creates a CA. Its key, ca.key, is in none of the nodes'
+folders. Keep it off the nodes, and use it to renew their certificates.`
+
+func newPrepareCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "prepare HOST...",
+		Short: "write the certificates and configuration of a new cluster",
+		Long:  prepareHelp,
+		Example: `  signet operator prepare n1.example.com n2.example.com n3.example.com --audit-keep-for 400d
+  signet operator prepare a=10.0.0.1 --audit-keep-size 50GiB --ca-dir ~/signet-tls`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return cli.ExactArgs("HOST")(cmd, args[:min(1, len(args))])
+		},
+	}
+	dir := cli.AddNonEmptyFlag(cmd, "dir", "output `directory`, which must be new or empty (default signet-cluster)")
+	keepFor := cli.AddNonEmptyFlag(cmd, "audit-keep-for",
+		"delete audit records after this `duration`, such as 400d, or \"forever\" to keep them")
+	keepSize := cli.AddNonEmptyFlag(cmd, "audit-keep-size",
+		"delete a node's oldest audit records when its log exceeds this `size`, such as 50GiB")
+	shared := cmd.Flags().StringSlice("shared-host", nil,
+		"add this `host` to every node's certificate, such as a load balancer's name")
+	caDir := cli.AddNonEmptyFlag(cmd, "ca-dir", "issue the certificates with ca.crt and ca.key in this `directory`")
+	certDir := cli.AddNonEmptyFlag(cmd, "cert-dir",
+		"use each node's NAME.crt and NAME.key in this `directory`, and ca.crt unless the system trusts their CA")
+
+	return c.Action(cmd, func(_ context.Context, args []string) error {
+		plan := clusterPlan{Dir: "signet-cluster"}
+		cli.SetIfChanged(*dir != "", &plan.Dir, savedtext.ExpandHome(*dir))
+
+		var err error
+		if plan.Nodes, err = parseNodes(args); err != nil {
+			return err
+		}
+		if plan.sharedHosts, err = parseSharedHosts(*shared); err != nil {
+			return err
+		}
+		if plan.retention, err = parseRetention(*keepFor, *keepSize); err != nil {
+			return err
+		}
+		if plan.source, err = certificateSource(c, *caDir, *certDir); err != nil {
+			return err
+		}
+		return plan.prepare(c)
+	})
+}
+
+// clusterPlan describes the cluster to prepare. Its exported fields are the command's result.
+type clusterPlan struct {
+	Dir         string         `json:"dir"`
+	Nodes       []*plannedNode `json:"nodes"`
+	InitCommand string         `json:"init_command"` // to run on the first node, next to its folder
+
+	sharedHosts []string
+	retention   retention
+	source      *tlscmd.Source
+}
+
+// retention has the values of keep_for and keep_size, which the server's parser checks. Both are empty if the user
+// chose to keep all records.
+type retention struct{ KeepFor, KeepSize string }
+
+func parseRetention(keepFor, keepSize string) (retention, error) {
+	keepFor = strings.TrimSpace(keepFor)
+	keepSize = strings.TrimSpace(keepSize)
+	forever := strings.EqualFold(keepFor, "forever")
+
+	switch {
+	case keepFor == "" && keepSize == "":
+		return retention{}, cli.UsageError("choose how long the nodes keep their audit records",
+			"add --audit-keep-for 400d, --audit-keep-size 50GiB, or both; to delete nothing, add --audit-keep-for forever")
+	case forever && keepSize != "":
+		return retention{}, cli.UsageError("--audit-keep-size deletes records, so they can't be kept forever",
+			"omit one of the two flags")
+	case forever:
+		return retention{}, nil
+	}
+	return retention{KeepFor: keepFor, KeepSize: keepSize}, nil
+}
+
+func certificateSource(c *cli.Env, caDir, certDir string) (*tlscmd.Source, error) {
+	switch {
+	case caDir != "" && certDir != "":
+		return nil, cli.UsageError("--ca-dir and --cert-dir can't be combined",
+			"use --ca-dir to issue new certificates, or --cert-dir if the nodes already have theirs")
+	case caDir != "":
+		return tlscmd.ExistingCASource(c, caDir)
+	case certDir != "":
+		return tlscmd.ExistingCertSource(certDir)
+	}
+	return tlscmd.NewCASource()
+}
+
+// prepare builds and checks every file before it writes the first one.
+func (p *clusterPlan) prepare(c *cli.Env) error {
+	shownDir := p.Dir
+	var err error
+	if p.Dir, err = filepath.Abs(p.Dir); err != nil {
+		return err
+	}
+
+	files, err := p.files(c)
+	if err != nil {
+		return err
+	}
+	if err := writeNewTree(c, p.Dir, files); err != nil {
+		return err
+	}
+
+	p.InitCommand = p.initCommand()
+	p.warn(c)
+	return c.Print(p, func(w io.Writer) error { return p.describe(w, shownDir) })
+}
+
+func (p *clusterPlan) warn(c *cli.Env) {
+	if count := len(p.Nodes); count%2 == 0 {
+		c.Note(fmt.Sprintf("warning: %d nodes tolerate no more failures than %d; use an odd number", count, count-1))
+	}
+	if p.retention == (retention{}) {
+		c.Note("warning: the nodes will keep all audit records; watch their disks, because a full disk stops signing")
+	}
+	for _, node := range p.Nodes {
+		if !node.namesLoopback {
+			c.Note(fmt.Sprintf("warning: %s will listen only on %s, because its certificate lacks 127.0.0.1; "+
+				"on that machine, the name must resolve to the address that the other nodes use", node.Name, node.host))
+		}
+	}
+}
+
+// addresses returns the value of SIGNET_ADDR for the whole cluster.
+func (p *clusterPlan) addresses() string {
+	var urls []string
+	for _, node := range p.Nodes {
+		urls = append(urls, node.APIAddr)
+	}
+	return strings.Join(urls, ",")
+}
+
+func (p *clusterPlan) initCommand() string {
+	first := p.Nodes[0]
+	words := []string{"SIGNET_ADDR=" + cli.ShellWord(first.localURL())}
+	if p.source.CACert != nil {
+		words = append(words, "SIGNET_CACERT="+first.Name+"/ca.crt")
+	}
+	return strings.Join(append(words, "signet operator init --all-nodes", cli.ShellWord(p.addresses())), " ")
+}
+
+func (p *clusterPlan) describe(w io.Writer, dir string) error {
+	rows := []cli.Row{{"NODE", "ADDRESS", "FOLDER", "CERTIFICATE EXPIRES"}}
+	for _, node := range p.Nodes {
+		rows = append(rows, cli.Row{node.Name, node.APIAddr, filepath.Join(dir, node.Name), node.NotAfter.Format(time.DateOnly)})
+	}
+	if err := cli.Columns(rows...)(w); err != nil {
+		return err
+	}
+
+	lines := []string{
+		"",
+		"Copy each folder to its node, install the package there, and run: sudo NODE/install.sh",
+		"Then run this command on " + p.Nodes[0].Name + ":",
+		"",
+		"  " + p.InitCommand,
+	}
+	if p.source.CAKey != nil {
+		lines = append(lines, "", "Keep "+cli.Printable(filepath.Join(dir, "ca.key"))+" private, and don't copy it to a node.")
+	}
+	return cli.Lines(lines)(w)
+}

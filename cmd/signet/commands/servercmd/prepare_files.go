@@ -1,0 +1,192 @@
+//go:build linux || darwin
+
+package servercmd
+
+import (
+	"bytes"
+	"embed"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/hashicorp/hcl/v2/hclwrite"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/server/config"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// The modes of the files. A directory that contains a key is private too.
+const (
+	modePrivate    fs.FileMode = 0o600
+	modePublic     fs.FileMode = 0o644
+	modeExecutable fs.FileMode = 0o755
+)
+
+// plannedFile is a file to write. Its path is relative to the output directory.
+type plannedFile struct {
+	path    string
+	content []byte
+	mode    fs.FileMode
+}
+
+// files returns all files of the cluster.
+func (p *clusterPlan) files(c *cli.Env) ([]plannedFile, error) {
+	files, err := p.sharedFiles()
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range p.Nodes {
+		ofNode, err := p.nodeFiles(c, node)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, ofNode...)
+	}
+	return files, nil
+}
+
+// sharedFiles returns the files that stay on the operator's machine.
+func (p *clusterPlan) sharedFiles() ([]plannedFile, error) {
+	var files []plannedFile
+	environment := "export SIGNET_ADDR=" + cli.ShellWord(p.addresses()) + "\n"
+	if p.source.CACert != nil {
+		environment += "export SIGNET_CACERT=" + cli.ShellWord(filepath.Join(p.Dir, "ca.crt")) + "\n"
+		files = append(files, plannedFile{"ca.crt", p.source.CACert, modePublic})
+	}
+	if p.source.CAKey != nil {
+		files = append(files, plannedFile{"ca.key", p.source.CAKey, modePrivate})
+	}
+
+	var targets []string
+	for _, node := range p.Nodes {
+		targets = append(targets, hostPort(node.host, node.port))
+	}
+	prometheus, err := render("prometheus.yml", map[string]any{"Targets": targets, "HasCA": p.source.CACert != nil})
+
+	files = append(files, plannedFile{"signet.env", []byte(environment), modePublic})
+	return append(files, plannedFile{"prometheus.yml", prometheus, modePublic}), err
+}
+
+func (p *clusterPlan) nodeFiles(c *cli.Env, node *plannedNode) ([]plannedFile, error) {
+	pair, err := p.source.Node(c, node.Name, slices.Concat([]string{node.host}, p.sharedHosts))
+	if err != nil {
+		return nil, err
+	}
+	node.NotAfter = pair.NotAfter
+	node.namesLoopback = pair.NamesLoopback
+
+	configuration, err := p.configuration(node)
+	if err != nil {
+		return nil, err
+	}
+	script, err := templates.ReadFile("templates/install.sh")
+	if err != nil {
+		return nil, err
+	}
+
+	files := []plannedFile{
+		{filepath.Join(node.Name, "signet.hcl"), configuration, modePrivate}, // the user may add a seal's token
+		{filepath.Join(node.Name, "tls.crt"), pair.Cert, modePublic},
+		{filepath.Join(node.Name, "tls.key"), pair.Key, modePrivate},
+		{filepath.Join(node.Name, "install.sh"), script, modeExecutable},
+	}
+	if p.source.CACert != nil {
+		files = append(files, plannedFile{filepath.Join(node.Name, "ca.crt"), p.source.CACert, modePublic})
+	}
+	return files, nil
+}
+
+// configuration returns a node's signet.hcl, if the server's parser accepts it.
+func (p *clusterPlan) configuration(node *plannedNode) ([]byte, error) {
+	text, err := render("signet.hcl", map[string]any{
+		"Node":          node,
+		"Nodes":         p.Nodes,
+		"ClusterAddr":   "https://" + hostPort(node.host, node.port+1),
+		"Listen":        node.listenAddress(),
+		"ClusterListen": hostPort("0.0.0.0", node.port+1),
+		"HasCA":         p.source.CACert != nil,
+		"Retention":     p.retention,
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	text = hclwrite.Format(text)
+	if err := config.Validate(text); err != nil {
+		problem, _, _ := strings.Cut(err.Error(), "; ") // the rest is advice for editing a file
+		return nil, cli.UsageError("the configuration would be invalid: "+problem,
+			"write --audit-keep-for as in 400d, and --audit-keep-size as in 50GiB")
+	}
+	return text, nil
+}
+
+func render(name string, values map[string]any) ([]byte, error) {
+	quote := func(text string) string { return string(hclwrite.TokensForValue(cty.StringVal(text)).Bytes()) }
+	parsed, err := template.New(name).Funcs(template.FuncMap{"hcl": quote}).ParseFS(templates, "templates/"+name)
+	if err != nil {
+		return nil, err
+	}
+
+	var text bytes.Buffer
+	err = parsed.Option("missingkey=error").Execute(&text, values)
+	return text.Bytes(), err
+}
+
+// writeNewTree writes the files into a new or empty directory. If it fails, it removes the files that it has written.
+func writeNewTree(c *cli.Env, dir string, files []plannedFile) (err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return cli.UsageError("can't use the output directory: "+err.Error(), "choose another --dir")
+	}
+	if len(entries) > 0 {
+		return cli.UsageError(cli.Printable(dir)+" isn't empty",
+			"choose another --dir, because this command doesn't overwrite files")
+	}
+
+	var written []string
+	defer func() {
+		if err != nil {
+			removeFiles(dir, written)
+		}
+	}()
+
+	for _, file := range files {
+		path := filepath.Join(dir, file.path)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			return err
+		}
+
+		err := c.WriteOutput(cli.Output{Path: path}, func(w io.Writer) error {
+			_, err := w.Write(file.content)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		written = append(written, path)
+
+		if err := os.Chmod(path, file.mode); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeFiles removes files below dir, and the folders that this leaves empty.
+func removeFiles(dir string, paths []string) {
+	for _, path := range paths {
+		_ = os.Remove(path)
+		if folder := filepath.Dir(path); folder != dir {
+			_ = os.Remove(folder)
+		}
+	}
+}

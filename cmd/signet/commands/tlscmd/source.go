@@ -1,0 +1,192 @@
+package tlscmd
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/signet-kms/signet/client/redact"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// A Source provides the certificates of a cluster's nodes, without writing a file. It encodes all PEM anew, because
+// a user's certificate file may also contain the key of the CA.
+type Source struct {
+	redact.Secret
+	CACert []byte // the certificates that clients must trust, or nil for the system's CAs
+	CAKey  []byte // nil unless the CA is new
+
+	ca      *authority // nil if the nodes' certificates already exist
+	certDir string
+}
+
+// A NodePair is a node's certificate chain and key, in PEM.
+type NodePair struct {
+	redact.Secret
+	Cert, Key     []byte
+	NotAfter      time.Time
+	NamesLoopback bool // whether the certificate is valid for 127.0.0.1
+}
+
+// NewCASource creates a CA, as "signet tls ca" does.
+func NewCASource() (*Source, error) {
+	template, err := newTemplate(caDays * day)
+	if err != nil {
+		return nil, err
+	}
+	makeCA(template)
+
+	pair, err := newPair(template, nil)
+	if err != nil {
+		return nil, err
+	}
+	cert, key, err := encodePair(pair)
+	if err != nil {
+		return nil, err
+	}
+	return &Source{CACert: cert, CAKey: key, ca: &authority{cert: pair.Leaf, key: pair.PrivateKey}}, nil
+}
+
+// ExistingCASource issues certificates with the files ca.crt and ca.key in dir.
+func ExistingCASource(c *cli.Env, dir string) (*Source, error) {
+	ca, err := readCA(c, dir)
+	if err != nil {
+		return nil, err
+	}
+	trusted, err := readCertificates(ca.CertFile)
+	return &Source{CACert: trusted, ca: ca}, err
+}
+
+// ExistingCertSource reads each node's NAME.crt and NAME.key from dir, and ca.crt if it exists.
+func ExistingCertSource(dir string) (*Source, error) {
+	files, err := filesOf(dir, "ca")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Lstat(files.CertFile); errors.Is(err, fs.ErrNotExist) {
+		return &Source{certDir: dir}, nil
+	}
+	trusted, err := readCertificates(files.CertFile)
+	return &Source{CACert: trusted, certDir: dir}, err
+}
+
+// readCertificates returns only the certificates in a PEM file.
+func readCertificates(file string) ([]byte, error) {
+	text, err := savedtext.ReadPEM(file)
+	if err != nil {
+		return nil, err
+	}
+	blocks, err := savedtext.PEMBlocks(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+
+	var certificates [][]byte
+	for _, block := range blocks {
+		if block.Type == "CERTIFICATE" {
+			certificates = append(certificates, block.Bytes)
+		}
+	}
+	if len(certificates) == 0 {
+		return nil, fmt.Errorf("%s contains no certificate in PEM format", file)
+	}
+	return encodeCertificates(certificates), nil
+}
+
+// Node returns a certificate that clients will accept for all of the hosts.
+func (s *Source) Node(c *cli.Env, name string, hosts []string) (NodePair, error) {
+	pair, err := s.pairOf(c, name, hosts)
+	if err != nil {
+		return NodePair{}, err
+	}
+	if err := s.verify(pair, hosts); err != nil {
+		return NodePair{}, s.explain(name, err)
+	}
+
+	cert, key, err := encodePair(pair)
+	return NodePair{
+		Cert:          cert,
+		Key:           key,
+		NotAfter:      pair.Leaf.NotAfter,
+		NamesLoopback: pair.Leaf.VerifyHostname("127.0.0.1") == nil,
+	}, err
+}
+
+func (s *Source) pairOf(c *cli.Env, name string, hosts []string) (tls.Certificate, error) {
+	if s.ca == nil {
+		return readNodePair(s.certDir, name)
+	}
+
+	template, err := newTemplate(certDays * day)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	template.Subject = pkix.Name{CommonName: name}
+	template.KeyUsage = x509.KeyUsageDigitalSignature
+	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	if err := addHosts(template, hosts, false); err != nil {
+		return tls.Certificate{}, err
+	}
+
+	s.ca.limitLifetime(c, template)
+	return newPair(template, s.ca)
+}
+
+func readNodePair(dir, name string) (tls.Certificate, error) {
+	files, err := filesOf(dir, name)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+
+	var loaded tls.Config
+	err = savedtext.AddKeyPair(&loaded, files.CertFile, files.KeyFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return tls.Certificate{}, cli.UsageError("can't read the certificate of "+name+": "+err.Error(),
+			"save the node's certificate chain as "+name+".crt, and its key as "+name+".key")
+	}
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("%s with %s: %w", files.CertFile, files.KeyFile, err)
+	}
+
+	pair := loaded.Certificates[0]
+	if pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0]); err != nil {
+		return tls.Certificate{}, err
+	}
+	if pair.Leaf.IsCA {
+		return tls.Certificate{}, cli.UsageError(files.CertFile+" is a CA's certificate, and its key must stay off the nodes",
+			"give the node a certificate of its own, or pass the CA's directory with --ca-dir")
+	}
+	return pair, nil
+}
+
+// verify checks a certificate as a client will.
+func (s *Source) verify(pair tls.Certificate, hosts []string) error {
+	options := x509.VerifyOptions{Intermediates: x509.NewCertPool()}
+	options.Intermediates.AppendCertsFromPEM(encodeCertificates(pair.Certificate[1:]))
+	if s.CACert != nil {
+		options.Roots = x509.NewCertPool()
+		options.Roots.AppendCertsFromPEM(s.CACert)
+	}
+
+	for _, host := range hosts {
+		if err := pair.Leaf.VerifyHostname(host); err != nil {
+			return err
+		}
+	}
+	_, err := pair.Leaf.Verify(options)
+	return err
+}
+
+func (s *Source) explain(name string, err error) error {
+	err = fmt.Errorf("clients would reject the certificate of %s: %w", name, err)
+	if errors.As(err, new(x509.UnknownAuthorityError)) && s.ca == nil {
+		return cli.WithHints(err, "save the root CA's certificate as ca.crt, and append any intermediates to "+name+".crt")
+	}
+	return err
+}
