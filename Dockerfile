@@ -25,7 +25,8 @@ RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache
  && go build -C cmd/signet-seal-cloud -ldflags '-s -w' -o /package/usr/bin/ . \
  && go build -C cmd/signet-seal-pkcs11 -ldflags '-s -w' -o /package/usr/bin/ . \
  && go build -C cmd/signet-kube -ldflags "-s -w -X main.version=$version" -o /package/usr/bin/ . \
- && ln -s signet /package/usr/bin/signet-gpg
+ && ln -s signet /package/usr/bin/signet-gpg \
+ && install -D -m 0644 -t /package/usr/share/signet deploy/roles/roles.hcl
 
 # scripts/release copies everything from the next line on into the release's Containerfile.
 FROM debian:13-slim
@@ -34,6 +35,7 @@ RUN groupadd --gid 65532 signet && useradd --uid 65532 --gid signet --key UID_MA
 RUN install -d -m 0700 -o signet -g signet /var/lib/signet
 # Copying the directory, and not each file, keeps signet-gpg a symbolic link.
 COPY --from=programs /package/usr/bin/ /usr/bin/
+COPY --from=programs /package/usr/share/signet/ /usr/share/signet/
 RUN signet version -o json | grep '"rsa": "libcrypto '
 # The user is numeric, because Kubernetes cannot tell from a name that the user is not root.
 USER 65532:65532
