@@ -42,7 +42,8 @@ type newNode struct {
 // changes nothing, so that a mistake is found while the user can still repeat the command.
 func findNewCluster(ctx context.Context, c *cli.Env, local *client.Client, addresses []string) (*newCluster, error) {
 	if len(addresses) == 0 {
-		return nil, cli.UsageError("--all-nodes is empty", "give the URL of each node, or check for an unset shell variable")
+		return nil, cli.UsageError("--all-nodes is empty",
+			"give the URL of each node, or check for an unset shell variable")
 	}
 
 	var nodes []newNode
@@ -52,8 +53,8 @@ func findNewCluster(ctx context.Context, c *cli.Env, local *client.Client, addre
 			return nil, cli.WithPrefix("nothing was initialized", err)
 		}
 		if i := slices.IndexFunc(nodes, func(n newNode) bool { return n.id == node.id }); i >= 0 {
-			return nil, cli.UsageError(
-				cli.Printable(fmt.Sprintf("%s and %s both have the node ID %s", nodes[i].address, node.address, node.id)),
+			problem := fmt.Sprintf("%s and %s both have the node ID %s", nodes[i].address, node.address, node.id)
+			return nil, cli.UsageError(cli.Printable(problem),
 				"list each node once, and give each machine its own configuration")
 		}
 		nodes = append(nodes, node)
@@ -143,7 +144,8 @@ func unfinished(node newNode, err error) error {
 	return cli.WithHints(
 		fmt.Errorf("the cluster is initialized, but node %s isn't ready: %w", cli.Printable(node.id), err),
 		"save the shares and the root token, and don't initialize another node",
-		"check that the nodes can reach each other's cluster ports, and then finish as in docs/cluster.md#if-a-node-did-not-join")
+		"check that the nodes can reach each other's cluster ports",
+		"then finish as in docs/cluster.md#if-a-node-did-not-join")
 }
 
 func (nc *newCluster) join(ctx context.Context, root *client.Client, node newNode) error {

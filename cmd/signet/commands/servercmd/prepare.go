@@ -100,7 +100,7 @@ func parseRetention(keepFor, keepSize string) (retention, error) {
 	switch {
 	case keepFor == "" && keepSize == "":
 		return retention{}, cli.UsageError("choose how long the nodes keep their audit records",
-			"add --audit-keep-for 400d, --audit-keep-size 50GiB, or both; to delete nothing, add --audit-keep-for forever")
+			"add --audit-keep-for 400d, --audit-keep-size 50GiB, or both; to delete nothing, choose \"forever\"")
 	case forever && keepSize != "":
 		return retention{}, cli.UsageError("--audit-keep-size deletes records, so they can't be kept forever",
 			"omit one of the two flags")
@@ -180,7 +180,8 @@ func (p *clusterPlan) initCommand() string {
 func (p *clusterPlan) describe(w io.Writer, dir string) error {
 	rows := []cli.Row{{"NODE", "ADDRESS", "FOLDER", "CERTIFICATE EXPIRES"}}
 	for _, node := range p.Nodes {
-		rows = append(rows, cli.Row{node.Name, node.APIAddr, filepath.Join(dir, node.Name), node.NotAfter.Format(time.DateOnly)})
+		expires := node.NotAfter.Format(time.DateOnly)
+		rows = append(rows, cli.Row{node.Name, node.APIAddr, filepath.Join(dir, node.Name), expires})
 	}
 	if err := cli.Columns(rows...)(w); err != nil {
 		return err
@@ -194,7 +195,8 @@ func (p *clusterPlan) describe(w io.Writer, dir string) error {
 		"  " + p.InitCommand,
 	}
 	if p.source.CAKey != nil {
-		lines = append(lines, "", "Keep "+cli.Printable(filepath.Join(dir, "ca.key"))+" private, and don't copy it to a node.")
+		caKey := cli.Printable(filepath.Join(dir, "ca.key"))
+		lines = append(lines, "", "Keep "+caKey+" private, and don't copy it to a node.")
 	}
 	return cli.Lines(lines)(w)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 )
@@ -33,9 +34,14 @@ const (
 
 // plannedFile is a file to write. Its path is relative to the output directory.
 type plannedFile struct {
+	redact.Secret
 	path    string
 	content []byte
 	mode    fs.FileMode
+}
+
+func newFile(path string, content []byte, mode fs.FileMode) plannedFile {
+	return plannedFile{path: path, content: content, mode: mode}
 }
 
 // files returns all files of the cluster.
@@ -60,10 +66,10 @@ func (p *clusterPlan) sharedFiles() ([]plannedFile, error) {
 	environment := "export SIGNET_ADDR=" + cli.ShellWord(p.addresses()) + "\n"
 	if p.source.CACert != nil {
 		environment += "export SIGNET_CACERT=" + cli.ShellWord(filepath.Join(p.Dir, "ca.crt")) + "\n"
-		files = append(files, plannedFile{"ca.crt", p.source.CACert, modePublic})
+		files = append(files, newFile("ca.crt", p.source.CACert, modePublic))
 	}
 	if p.source.CAKey != nil {
-		files = append(files, plannedFile{"ca.key", p.source.CAKey, modePrivate})
+		files = append(files, newFile("ca.key", p.source.CAKey, modePrivate))
 	}
 
 	var targets []string
@@ -71,9 +77,12 @@ func (p *clusterPlan) sharedFiles() ([]plannedFile, error) {
 		targets = append(targets, hostPort(node.host, node.port))
 	}
 	prometheus, err := render("prometheus.yml", map[string]any{"Targets": targets, "HasCA": p.source.CACert != nil})
+	if err != nil {
+		return nil, err
+	}
 
-	files = append(files, plannedFile{"signet.env", []byte(environment), modePublic})
-	return append(files, plannedFile{"prometheus.yml", prometheus, modePublic}), err
+	files = append(files, newFile("signet.env", []byte(environment), modePublic))
+	return append(files, newFile("prometheus.yml", prometheus, modePublic)), nil
 }
 
 func (p *clusterPlan) nodeFiles(c *cli.Env, node *plannedNode) ([]plannedFile, error) {
@@ -94,13 +103,13 @@ func (p *clusterPlan) nodeFiles(c *cli.Env, node *plannedNode) ([]plannedFile, e
 	}
 
 	files := []plannedFile{
-		{filepath.Join(node.Name, "signet.hcl"), configuration, modePrivate}, // the user may add a seal's token
-		{filepath.Join(node.Name, "tls.crt"), pair.Cert, modePublic},
-		{filepath.Join(node.Name, "tls.key"), pair.Key, modePrivate},
-		{filepath.Join(node.Name, "install.sh"), script, modeExecutable},
+		newFile(filepath.Join(node.Name, "signet.hcl"), configuration, modePrivate), // the user may add a seal's token
+		newFile(filepath.Join(node.Name, "tls.crt"), pair.Cert, modePublic),
+		newFile(filepath.Join(node.Name, "tls.key"), pair.Key, modePrivate),
+		newFile(filepath.Join(node.Name, "install.sh"), script, modeExecutable),
 	}
 	if p.source.CACert != nil {
-		files = append(files, plannedFile{filepath.Join(node.Name, "ca.crt"), p.source.CACert, modePublic})
+		files = append(files, newFile(filepath.Join(node.Name, "ca.crt"), p.source.CACert, modePublic))
 	}
 	return files, nil
 }

@@ -151,7 +151,8 @@ func parseAddress(address string) (host string, port int, err error) {
 	}
 	if scheme, rest, isURL := strings.Cut(address, "://"); isURL {
 		if !strings.EqualFold(scheme, "https") {
-			return "", 0, cli.UsageError(cli.Printable(address)+" doesn't use HTTPS", "write https://, or only the host")
+			return "", 0, cli.UsageError(cli.Printable(address)+" doesn't use HTTPS",
+				"write https://, or only the host")
 		}
 		address = rest
 	}

@@ -159,7 +159,8 @@ func readNodePair(dir, name string) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	if pair.Leaf.IsCA {
-		return tls.Certificate{}, cli.UsageError(files.CertFile+" is a CA's certificate, and its key must stay off the nodes",
+		return tls.Certificate{}, cli.UsageError(
+			files.CertFile+" is a CA's certificate, and its key must stay off the nodes",
 			"give the node a certificate of its own, or pass the CA's directory with --ca-dir")
 	}
 	return pair, nil
@@ -186,7 +187,8 @@ func (s *Source) verify(pair tls.Certificate, hosts []string) error {
 func (s *Source) explain(name string, err error) error {
 	err = fmt.Errorf("clients would reject the certificate of %s: %w", name, err)
 	if errors.As(err, new(x509.UnknownAuthorityError)) && s.ca == nil {
-		return cli.WithHints(err, "save the root CA's certificate as ca.crt, and append any intermediates to "+name+".crt")
+		return cli.WithHints(err,
+			"save the root CA's certificate as ca.crt, and append any intermediates to "+name+".crt")
 	}
 	return err
 }
