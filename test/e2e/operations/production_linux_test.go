@@ -40,7 +40,7 @@ func TestGoToProduction(t *testing.T) {
 	site.wantRejected("SIGNET_TOKEN="+site.rootToken+" signet token lookup", "token")
 	site.wantRejected("signet token lookup", "token")
 	site.wantRejected(asService+"signet key list", "permission denied")
-	site.wantRejected(asService+"signet jwt sign acme access --sub admin", "subject")
+	site.wantRejected(asService+"signet jwt sign acme access --sub admin", "pattern")
 	site.must("SIGNET_TOKEN=$(cat signet.token) signet api GET sys/metrics")
 	site.must("SIGNET_TOKEN=$(cat signet.token) signet token renew")
 
