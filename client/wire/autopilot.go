@@ -35,10 +35,10 @@ type AutopilotConfig struct {
 }
 
 // AutopilotState is the response data for GET sys/storage/raft/autopilot/state: the leader's view
-// of the cluster. Autopilot can report a sealed node as healthy.
+// of the cluster.
 type AutopilotState struct {
 	Healthy          bool                       `json:"healthy"`             // Whether every node is healthy.
-	FailureTolerance int                        `json:"failure_tolerance"`   // How many healthy voters can fail before writes stop.
+	FailureTolerance int                        `json:"failure_tolerance"`   // How many voters can fail before requests stop.
 	Leader           string                     `json:"leader"`              // The ID of the leader.
 	Voters           []string                   `json:"voters"`              // The IDs of the voters.
 	NonVoters        []string                   `json:"non_voters,omitzero"` // The IDs of the non-voters.
@@ -58,10 +58,10 @@ type AutopilotServer struct {
 	LastContact string    `json:"last_contact"`
 	LastTerm    uint64    `json:"last_term"`    // The node's latest Raft term.
 	LastIndex   uint64    `json:"last_index"`   // The index of the node's last Raft log entry.
-	Healthy     bool      `json:"healthy"`      // Whether the node is reachable and keeps up with the leader.
+	Healthy     bool      `json:"healthy"`      // Whether the node is reachable, is unsealed, and keeps up with the leader.
 	StableSince time.Time `json:"stable_since"` // When the node's health last changed.
 	Version     string    `json:"version"`      // The node's software version.
 
-	// Why the node is unreachable or gets no lease from the leader, including the address that can't be reached.
+	// Why the node isn't healthy, such as that it is sealed, or which address can't be reached.
 	Error string `json:"error,omitzero"`
 }

@@ -107,6 +107,9 @@ type RaftServers struct {
 	Index   uint64       `json:"index"`   // The version of the list of nodes, which increases when it changes.
 
 	FeatureLevel uint64 `json:"feature_level"` // The cluster's feature level. It rises once every node supports a higher one.
+
+	// How many voters can fail before requests stop, as in autopilot's state. Servers up to 0.7.0 omit it.
+	FailureTolerance *int `json:"failure_tolerance,omitzero"`
 }
 
 // RaftServer describes one node. If the node is unreachable, the fields that it reports itself are zero or absent. A

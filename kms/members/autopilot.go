@@ -30,9 +30,14 @@ type memberHealth struct {
 	lastResponse time.Time // when the member last responded; if it never did, when it was first polled
 }
 
-// shownHealthy returns the member's health in reports. A member that still votes and handles requests stays healthy
-// despite a stall, such as a blocked server log, so that the failure tolerance is true.
-func (h memberHealth) shownHealthy() bool {
+// shownHealthy returns the member's health in reports. No promotion or removal depends on it.
+func (h memberHealth) shownHealthy() bool { return h.keepsUp() && !h.sealed() }
+
+func (h memberHealth) sealed() bool { return h.Status != nil && h.Status.Sealed }
+
+// keepsUp reports whether the member stores the leader's entries, which a sealed one does too. A stall that leaves it
+// working, such as a blocked server log, doesn't count against it, so that the failure tolerance is true.
+func (h memberHealth) keepsUp() bool {
 	st := h.Status
 	worksDespiteStall := st != nil && len(st.Stalls) > 0 && st.Healthy && st.LeaseError == ""
 	return h.Healthy && (h.Problem == "" || worksDespiteStall)
@@ -119,8 +124,11 @@ func planChanges(members []memberHealth, cfg clusterstate.Autopilot, now time.Ti
 type AutopilotState struct {
 	Leader           string         `json:"leader"`
 	Healthy          bool           `json:"healthy"`           // true if all members are healthy
-	FailureTolerance int            `json:"failure_tolerance"` // number of voters that can fail without stopping writes
+	FailureTolerance int            `json:"failure_tolerance"` // see failureTolerance
 	Members          []MemberHealth `json:"members"`
+
+	// CountsSealed is false if the leader runs a release up to 0.7.0, whose report ignores whether members are sealed.
+	CountsSealed bool `json:"counts_sealed"`
 }
 
 // MemberHealth describes one member in an AutopilotState. The member itself reports the Term,
@@ -142,28 +150,23 @@ type MemberHealth struct {
 }
 
 func summarizeHealth(members []memberHealth) *AutopilotState {
-	out := &AutopilotState{Healthy: true}
-	voters, healthy := 0, 0
+	out := &AutopilotState{Healthy: true, FailureTolerance: failureTolerance(members), CountsSealed: true}
 	for _, m := range members {
 		m.Healthy, m.Since = m.shownHealthy(), m.shownSince
 		h := MemberHealth{NodeID: m.NodeID, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Alive: m.Status != nil, Healthy: m.Healthy, Since: m.Since, LastContact: m.LastContact}
 		h.Problem = m.Problem
+		if h.Problem == "" && m.sealed() {
+			h.Problem = sealedProblem
+		}
 		if st := m.Status; st != nil {
 			h.Term, h.LastIndex, h.Version, h.Level = st.Term, st.LastIndex, st.Version, st.Level
 		}
 		if m.Leader {
 			out.Leader = m.NodeID
 		}
-		if m.Voter {
-			voters++
-			if m.Healthy {
-				healthy++
-			}
-		}
 		out.Healthy = out.Healthy && m.Healthy
 		out.Members = append(out.Members, h)
 	}
-	out.FailureTolerance = max(0, healthy-(voters/2+1))
 	return out
 }
 

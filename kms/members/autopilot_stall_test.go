@@ -13,11 +13,11 @@ func TestOnlyAHarmfulStallLowersTheFailureTolerance(t *testing.T) {
 		status replica.MemberStatus
 		want   int
 	}{
-		"the node still works":  {replica.MemberStatus{Healthy: true}, 1},
+		"the node still works":  {replica.MemberStatus{Healthy: true, Serving: true}, 1},
 		"its disk hangs":        {replica.MemberStatus{}, 0},
 		"it also lacks a lease": {replica.MemberStatus{Healthy: true, LeaseError: "no leader"}, 0},
 	} {
-		working := memberHealth{Voter: true, Healthy: true}
+		working := memberHealth{Voter: true, Healthy: true, Status: &replica.MemberStatus{Serving: true}}
 		stalled := working
 		stalled.Problem = "stalled"
 		stalled.Status = &c.status

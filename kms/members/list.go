@@ -48,6 +48,7 @@ func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire
 			}
 			out.Config.Servers = append(out.Config.Servers, server)
 		}
+		out.Config.FailureTolerance = new(s.toleranceOf(c.View, list))
 		addDetails(ctx, s, out.Config.Servers)
 		out.Config.Index, out.Config.FeatureLevel = c.View.Membership.Version, c.View.Membership.Level
 		return err

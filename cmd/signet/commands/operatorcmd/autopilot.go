@@ -4,7 +4,9 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -22,14 +24,16 @@ func newAutopilotStateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "state", Short: "show the leader's view of node health", Args: cli.ExactArgs(),
 		Long: `Shows the leader's view of the cluster: which nodes respond, which are healthy
-and since when, and how many voters can fail before writes stop. For each
-address that can't be reached, a warning gives the error.
+and since when, and how many voters can fail before requests stop. A warning
+names each node that is sealed, and each address that can't be reached.
 
-A node is healthy if it responds, can write its audit log, has heard from the
-leader recently, and isn't far behind. An unsealed node must also be able to get
-a lease from the leader. For the thresholds, see
-"signet operator raft autopilot config". The timers restart when the leader
-changes.`,
+A node is healthy if it responds, is unsealed, can write its audit log, can get
+a lease from the leader, has heard from it recently, and isn't far behind. For
+the thresholds, see "signet operator raft autopilot config". The timers restart
+when the leader changes.
+
+A sealed node still votes, so it counts toward the quorum, and autopilot doesn't
+remove it. At least one unsealed voter must remain to handle requests.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -40,12 +44,22 @@ changes.`,
 		if err != nil {
 			return err
 		}
-		rows := []cli.Row{{"healthy", st.Healthy}, {"failure tolerance", st.FailureTolerance}, {"leader", st.Leader}, {"voters", strings.Join(st.Voters, ", ")}, {},
-			{"NODE", "STATUS", "ALIVE", "HEALTHY", "SINCE", "LAST CONTACT", "TERM", "INDEX", "VERSION"}}
+		label := func(piped, terminal string) cli.Variant { return cli.Variant{Piped: piped, Terminal: terminal} }
+		rows := []cli.Row{
+			{label("healthy", "all nodes healthy"), st.Healthy},
+			{"failure tolerance", toleranceCell(st.FailureTolerance)},
+			{"leader", st.Leader},
+			{"voters", strings.Join(st.Voters, ", ")},
+			{},
+			{
+				"NODE", label("STATUS", "ROLE"), label("ALIVE", "REACHABLE"), "HEALTHY", "SINCE", "LAST CONTACT",
+				label("TERM", "RAFT TERM"), label("INDEX", "LOG INDEX"), "VERSION",
+			},
+		}
 		ids := slices.Sorted(maps.Keys(st.Servers))
 		for _, id := range ids {
 			s := st.Servers[id]
-			rows = append(rows, cli.Row{id, s.Status, s.NodeStatus == "alive", s.Healthy, s.StableSince, s.LastContact, s.LastTerm, s.LastIndex, s.Version})
+			rows = append(rows, cli.Row{id, s.Status, s.NodeStatus == "alive", s.Healthy, s.StableSince, lastContactCell(s), s.LastTerm, s.LastIndex, s.Version})
 		}
 		err = c.Print(st, cli.Columns(rows...))
 		for _, id := range ids {
@@ -53,6 +67,32 @@ changes.`,
 		}
 		return err
 	})
+}
+
+// toleranceCell explains the failure tolerance at a terminal.
+func toleranceCell(tolerance int) cli.Variant {
+	meaning := "requests can stop if one voter fails"
+	if tolerance > 0 {
+		meaning = "requests continue after " + cli.Count(tolerance, "voter fails", "voters fail").Terminal
+	}
+
+	number := strconv.Itoa(tolerance)
+	return cli.Variant{Piped: number, Terminal: number + " (" + meaning + ")"}
+}
+
+// lastContactCell rounds the time since a node's last contact at a terminal. The leader doesn't contact itself.
+func lastContactCell(s wire.AutopilotServer) cli.Variant {
+	cell := cli.Variant{Piped: cli.Cell(s.LastContact), Terminal: "-"}
+	elapsed, err := time.ParseDuration(s.LastContact)
+	if err != nil || s.Status == "leader" {
+		return cell
+	}
+
+	if elapsed > time.Second {
+		elapsed = elapsed.Round(time.Second)
+	}
+	cell.Terminal = elapsed.Round(time.Millisecond).String() + " ago"
+	return cell
 }
 
 func newAutopilotConfigCommand(c *cli.Env) *cobra.Command {
