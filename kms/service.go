@@ -102,7 +102,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Sealing = sealing.New(n, s.Members)
 	rootKey := rootkey.New(n, s.Snapshot.BackupsBefore)
 	s.Ceremony = ceremony.New(n, s.Sealing, rootKey)
-	s.Sys = sys.New(n, s.Sealing)
+	s.Sys = sys.New(n, s.Sealing, s.Snapshot)
 	s.Wrapping = wrapping.New(n)
 	s.AuditQuery = auditquery.New(n)
 	s.WhoCan = whocan.New(n)

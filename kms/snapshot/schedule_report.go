@@ -110,25 +110,30 @@ type reportedFile struct {
 // because each asks all members. The caller needs read on sys/storage/raft/snapshots.
 func (s *Service) Scheduled(ctx context.Context, c *node.Call) (out *wire.ScheduledSnapshots, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshots", Need: policy.Read}, func(*gate.Admission) error {
-		servers, err := s.store.Servers()
-		if err != nil {
-			return translate.Error(err)
-		}
-		ctx, cancel := context.WithTimeout(ctx, reportTimeout)
-		defer cancel()
-		reports, tasks := make([]scheduleReport, len(servers)), make([]func(), len(servers))
-		for i, server := range servers {
-			tasks[i] = func() { reports[i] = s.reportOf(ctx, server.NodeID) }
-		}
-		machine.Parallel(tasks...)
-		leader, _ := s.store.Leader()
-		out = mergeReports(reports, leader, clock.Now())
-		return nil
+		out, err = s.ScheduleReport(ctx)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	return out, nil
+}
+
+// ScheduleReport is like Scheduled, for use inside another operation. It checks no policy, and writes no audit record.
+func (s *Service) ScheduleReport(ctx context.Context) (*wire.ScheduledSnapshots, error) {
+	servers, err := s.store.Servers()
+	if err != nil {
+		return nil, translate.Error(err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	reports, tasks := make([]scheduleReport, len(servers)), make([]func(), len(servers))
+	for i, server := range servers {
+		tasks[i] = func() { reports[i] = s.reportOf(ctx, server.NodeID) }
+	}
+	machine.Parallel(tasks...)
+	leader, _ := s.store.Leader()
+	return mergeReports(reports, leader, clock.Now()), nil
 }
 
 // reportOf returns a report without Schedule.Answered if the member does not send one.

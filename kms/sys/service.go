@@ -6,11 +6,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/sealing"
+	"github.com/signet-kms/signet/kms/snapshot"
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Service reports health, metrics, and the state of devices, and rotates the audit log. It is safe for concurrent
-// use.
+// Service reports health, metrics, the state of devices, and the production checklist, and rotates the audit log. It
+// is safe for concurrent use.
 type Service struct {
 	node     *node.Node
 	replica  *replica.Replica
@@ -20,12 +21,15 @@ type Service struct {
 	cfg      config.Config
 	sealing  *sealing.Service
 
+	snapshots    *snapshot.Service
+	setupReports *node.Question[struct{}, setupReport]
+
 	deviceReports *node.Question[struct{}, deviceReport]
 	neededDevices neededDevices
 }
 
 // New returns the sys service for n. Call it before the replica serves peers.
-func New(n *node.Node, seals *sealing.Service) *Service {
+func New(n *node.Node, seals *sealing.Service, snapshots *snapshot.Service) *Service {
 	s := &Service{
 		node:     n,
 		replica:  n.Replica,
@@ -34,7 +38,10 @@ func New(n *node.Node, seals *sealing.Service) *Service {
 		audit:    n.Audit,
 		cfg:      n.Config,
 		sealing:  seals,
+
+		snapshots: snapshots,
 	}
+	s.setupReports = node.NewQuestion(n, "setup", s.reportSetup)
 	s.deviceReports = node.NewQuestion(n, "devices", s.reportDevices)
 	return s
 }

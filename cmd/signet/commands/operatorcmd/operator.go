@@ -13,5 +13,5 @@ func NewCommand(c *cli.Env, inspect *cobra.Command, restore RestoreFunc) *cobra.
 	return cli.Group("operator", "initialize, unseal, and seal a server, and manage a cluster",
 		newInitCommand(c), newUnsealCommand(c), newVerifyShareCommand(c), newSealCommand(c), newMigrateSealCommand(c), statusCommand,
 		newRotateCommand(c), newKeyStatusCommand(c), newRotateConfigCommand(c), newRaftCommand(c), newStepDownCommand(c),
-		newGenerateRootCommand(c), newRekeyCommand(c), newSnapshotCommand(c, inspect, restore))
+		newGenerateRootCommand(c), newRekeyCommand(c), newSnapshotCommand(c, inspect, restore), newChecklistCommand(c))
 }
