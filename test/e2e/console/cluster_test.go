@@ -152,17 +152,17 @@ func checkClusterNeeds(t *testing.T, p *page) {
 	p.Eval(`import(new URL("screens/cluster/needs.js", document.querySelector("script[type=module]").src)).then((module) => {
 		const node = (node_id) => ({ node_id, voter: true, reachable: true, serving: true, healthy: true, version: "0.5.0", last_index: 5000 });
 		window.alarm = (change) => ({ node: "a", time: 0, line: JSON.stringify({ operation: "alarm/" + change, fields: { alarm: "token_spike" } }) });
-		window.needs = ({ c, seal, health, ...data }) => module.needsOf({ node_id: "a", ...health }, seal, { nodes: { config: { servers: [node("a"), node("b"), { ...node("c"), ...c }] } }, ...data })
+		window.needs = ({ c, seal, health, spare = 1, ...data }) => module.needsOf({ node_id: "a", ...health }, seal, { nodes: { config: { failure_tolerance: spare, servers: [node("a"), node("b"), { ...node("c"), ...c }] } }, ...data })
 			.map((need) => need.urgency + " " + need.title + (need.link?.href.startsWith("#") ? "" : need.link?.href ?? "")).join(" | ");
 	})`)
 	for state, want := range map[string]string{
 		`{}`: "",
-		`{c: {sealed: true, serving: false, api_address: "javascript:alert(1)"}}`: "0 c is sealed.",
-		`{c: {serving: false, api_address: "https://c:8200/"}}`:                   "0 c is not ready.https://c:8200/ui/#/cluster",
-		`{c: {serving: false, clock_offset_ms: -7000, audit_free_bytes: 0}}`:      "0 The clock of c is 7.0 s behind. | 1 The audit disk of c has 0 B left.",
-		`{c: {clock_offset_ms: 3900, version: "0.4.0"}}`:                          "1 The clock of c is 3.9 s ahead. | 1 The nodes run releases 0.5.0 and 0.4.0.",
-		`{c: {last_index: 1}}`:                                                                 "1 c is 4,999 entries behind. | 1 No failure tolerance.",
-		`{c: {healthy: false, serving: false}}`:                                                "0 c cannot write to its disk. | 1 No failure tolerance.",
+		`{c: {sealed: true, serving: false, api_address: "javascript:alert(1)"}}`:              "0 c is sealed.",
+		`{c: {serving: false, api_address: "https://c:8200/"}}`:                                "0 c is not ready.https://c:8200/ui/#/cluster",
+		`{c: {serving: false, clock_offset_ms: -7000, audit_free_bytes: 0}}`:                   "0 The clock of c is 7.0 s behind. | 1 The audit disk of c has 0 B left.",
+		`{c: {clock_offset_ms: 3900, version: "0.4.0"}}`:                                       "1 The clock of c is 3.9 s ahead. | 1 The nodes run releases 0.5.0 and 0.4.0.",
+		`{c: {last_index: 1}, spare: 0}`:                                                       "1 c is 4,999 entries behind. | 1 No failure tolerance.",
+		`{c: {healthy: false, serving: false}, spare: 0}`:                                      "0 c cannot write to its disk. | 1 No failure tolerance.",
 		`{seal: {migration: true, seal_warning: "expired"}}`:                                   "1 The seal token of a needs attention. | 1 A seal migration is pending.",
 		`{health: {time_warning: "it is a year ahead"}}`:                                       "0 The cluster's time is ahead of the clocks.",
 		`{"restored keys": {keys: [{}, {}]}}`:                                                  "0 A restore suspended 2 keys.",

@@ -70,7 +70,7 @@ func TestDailyWorkByKeyboard(t *testing.T) {
 	p := open(t, n, "#/login")
 	p.enter("Your token", n.Root())
 	p.Press("Enter")
-	p.Await("Create your first key", "Single node No failure tolerance", "Not scheduled", "Before production 0 of 4 done")
+	p.Await("Create your first key", "Single node No failure tolerance", "Not scheduled", "Before production 0 of 5 done")
 	p.check("overview-empty")
 	p.press("Create key")
 	p.enter("Name", "release")

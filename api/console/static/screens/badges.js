@@ -30,6 +30,6 @@ export function ClusterBadge() {
   const at = "sys/storage/raft/configuration";
   const { data, error, reload } = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], slowly);
   useRefresh("cluster", reload);
-  const [tone, words] = data && !error ? clusterState(data.config.servers) : [];
+  const [tone, words] = data && !error ? clusterState(data.config) : [];
   return words && html`<span class="state ${tone}">${words}</span>`;
 }

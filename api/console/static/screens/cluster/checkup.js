@@ -15,7 +15,7 @@ export function useCheckup(node) {
   // An answer whose refresh failed must not count as good news.
   const data = Object.fromEntries(Object.entries(sources).map(([name, s]) => [name, s.error ? undefined : s.data]));
   const servers = data.nodes?.config.servers;
-  const state = servers && clusterState(servers)[1];
+  const state = servers && clusterState(data.nodes.config)[1];
   useEffect(() => void (state && refreshBadge("cluster")), [state]);
   const needs = node.error ? [] : needsOf(health, seal.data, data);
   const busy = serves && Object.values(sources).some((s) => !s.data && !s.error && !s.lacks);

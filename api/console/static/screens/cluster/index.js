@@ -13,7 +13,7 @@ import { guides } from "./guides.js";
 import { NOTE } from "./needs.js";
 import { Backups, Balancer, Nodes } from "./panels.js";
 import { SealDialog } from "./seal.js";
-import { tolerance } from "./state.js";
+import { toleranceText } from "./state.js";
 
 const urgencies = [["bad", "Now"], ["warn", "Soon"], ["", "Note"]];
 
@@ -32,7 +32,7 @@ const Need = ({ urgency, title, text, link, command, configuration }) => html`
     </div>
   </li>`;
 
-function summary(needs, servers, complete) {
+function summary(needs, config, complete) {
   const pressing = needs.filter((n) => n.urgency < NOTE);
   const nodes = [...new Set(pressing.flatMap((n) => n.node ?? []))];
   const and = nodes.length > 2 ? ", and " : " and ";
@@ -40,15 +40,14 @@ function summary(needs, servers, complete) {
   const who = nodes.length ? phrase`${names} ${nodes.length > 1 ? "need" : "needs"} attention.`
     : pressing.length ? "The cluster needs attention."
     : complete ? "No urgent problems." : "Nothing was found, but not everything was checked.";
-  if (!servers) return who;
-  const serving = servers.filter((s) => s.serving).length, spare = tolerance(servers);
-  const margin = spare ? `Tolerates ${count(spare, "node failure")}` : "No failure tolerance";
-  return phrase`${who} ${serving} of ${count(servers.length, "node")} ready. ${margin}.`;
+  if (!config) return who;
+  const serving = config.servers.filter((s) => s.serving).length;
+  return phrase`${who} ${serving} of ${count(config.servers.length, "node")} ready. ${toleranceText(config)}.`;
 }
 
 export default function Cluster({ node }) {
   const health = node.data ?? {}, id = health.node_id ?? "this node";
-  const { serves, lacks, logs, sources, seal, servers, needs, busy, unchecked } = useCheckup(node);
+  const { serves, lacks, logs, sources, seal, data, servers, needs, busy, unchecked } = useCheckup(node);
   const [dialog, setDialog] = useState();
   const close = () => setDialog();
   useCommands(Object.keys(guides).map((label) => ({ label, run: () => setDialog(label) })));
@@ -67,7 +66,7 @@ export default function Cluster({ node }) {
     <section class="box needs" aria-label="Needs attention" aria-busy=${busy}>
       <p class="lead pad" role="status">
         ${node.error ? "This node is unreachable. Check its process, or open another node." : busy ? "Checking…" : html`
-          <${Phrase} value=${summary(needs, servers, !unchecked.length)} />`}
+          <${Phrase} value=${summary(needs, data.nodes?.config, !unchecked.length)} />`}
       </p>
       <ul>${needs.map((n) => html`<${Need} key=${String(n.title)} ...${n} />`)}</ul>
       ${!busy && html`

@@ -6,7 +6,7 @@ import { capital, count, listOf } from "../../parts/text.js";
 import { relative } from "../../parts/time.js";
 import { alarmOf, alarmTexts, findingAlarms, isCheckpointOld, openFindings, problemText, silentWitnesses } from "../audit/trees.js";
 import { atThisNode } from "./load.js";
-import { lagOf, longLag, tolerance } from "./state.js";
+import { lagOf, longLag } from "./state.js";
 
 export const [NOW, SOON, NOTE] = [0, 1, 2];
 export const clockLimit = 5000, clockWarning = 2000; // milliseconds
@@ -63,9 +63,9 @@ function* ofServer(s, servers, seal) {
   }
 }
 
-function* ofServers(servers, seal) {
+function* ofServers({ servers = [], failure_tolerance: spare }, seal) {
   for (const s of servers) for (const found of ofServer(s, servers, seal)) yield { ...found, node: s.node_id };
-  if (servers.length && !tolerance(servers)) {
+  if (spare === 0) {
     const few = servers.filter((s) => s.voter).length < 3;
     yield need(servers.length > 1 ? SOON : NOTE, "No failure tolerance.",
       `If a voter fails, the cluster stops. ${few ? "Run three voters." : "Restart none until the others are back."}`);
@@ -202,7 +202,7 @@ export function needsOf(health, seal, data) {
   const ofTrees = [...ofLogs(data["audit logs"] ?? {})];
   const told = [...ofTrees.map((n) => n.alarm), ...data["audit logs"] ? findingAlarms : []];
   const needs = [
-    ...ofThisNode(health, seal), ...ofServers(data.nodes?.config.servers ?? [], seal), ...ofBackups(data.backups ?? {}),
+    ...ofThisNode(health, seal), ...ofServers(data.nodes?.config ?? {}, seal), ...ofBackups(data.backups ?? {}),
     ...ofTrees, ...ofAlarms(data.alarms?.records ?? [], data["alarm metrics"] ?? [], health.node_id, told),
   ];
   const keys = data["restored keys"]?.keys;

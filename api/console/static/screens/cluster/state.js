@@ -1,21 +1,22 @@
-// Sums up the nodes of sys/storage/raft/configuration.
+// Sums up the `config` of sys/storage/raft/configuration. The server decides its failure tolerance.
 import { count } from "../../parts/text.js";
 
 export const longLag = 1000; // autopilot's default
 
 export const lagOf = (server, servers) => Math.max(...servers.map((s) => s.last_index)) - server.last_index;
 
-/** Returns how many more voters may fail. Sealed voters count toward the majority, but one unsealed voter must lead. */
-export function tolerance(servers) {
-  const voters = servers.filter((s) => s.voter);
-  const up = voters.filter((s) => s.reachable && s.healthy && lagOf(s, servers) <= longLag);
-  return Math.max(0, Math.min(up.length - Math.floor(voters.length / 2) - 1, up.filter((s) => s.serving).length - 1));
+/** Describes the failure tolerance, which is missing if a load balancer chose a node of an earlier release. */
+export function toleranceText({ failure_tolerance: spare }) {
+  if (spare === undefined) return "Unknown failure tolerance";
+  return spare ? `Tolerates ${count(spare, "node failure")}` : "No failure tolerance";
 }
 
 /** Returns [tone, state, detail]. */
-export function clusterState(servers) {
-  const ready = servers.filter((s) => s.serving).length, spare = tolerance(servers);
+export function clusterState(config) {
+  const { servers, failure_tolerance: spare } = config;
+  const ready = servers.filter((s) => s.serving).length;
   if (ready < servers.length) return ["bad", "Degraded", `${ready} of ${count(servers.length, "node")} ready`];
-  if (!spare) return ["warn", servers.length > 1 ? "At risk" : "Single node", "No failure tolerance"];
-  return ["good", "Healthy", `Tolerates ${count(spare, "node failure")}`];
+  if (spare === undefined) return ["", "Ready", toleranceText(config)];
+  if (!spare) return ["warn", servers.length > 1 ? "At risk" : "Single node", toleranceText(config)];
+  return ["good", "Healthy", toleranceText(config)];
 }

@@ -1,6 +1,6 @@
-// "Before production". It is shown while a task is known to be open.
-import { Guide, command } from "../../parts/actions.js";
-import { request, useLoad } from "../../parts/api.js";
+// "Before production". The server decides the state of each item, and this file only adds the steps.
+import { Guide, command, usePermitted } from "../../parts/actions.js";
+import { get } from "../../parts/api.js";
 import { Button, Section, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { Item } from "../../parts/layout.js";
@@ -8,52 +8,78 @@ import { href, serverAddress } from "../../parts/route.js";
 import { guides } from "../cluster/guides.js";
 import { backupSchedule } from "../cluster/needs.js";
 
-const signOnSteps = () => [
-  ["Register Signet as a client at your identity provider. Then enable the auth method.",
-    'signet auth enable oidc --description "Example Corp" --listing-visibility unauth'],
-  ["Connect it to the provider.",
-    "signet auth oidc config write --oidc-discovery-url PROVIDER_URL --oidc-client-id CLIENT_ID " +
-    "--oidc-client-secret-file client-secret.txt --default-role staff"],
-  ["Choose who may log in, and with which policy.",
-    "signet auth oidc role write staff --user-claim email --oidc-scope email --oidc-scope groups --bound-claim groups=GROUP " +
-    command`--policy POLICY --allowed-redirect-uri ${serverAddress() + "/ui/vault/auth/oidc/oidc/callback"}`],
-];
+const path = "sys/checklist";
+const slowly = { period: 60_000 }; // each read asks every node, and is an audit record
 
-// `done` is undefined if the task couldn't be checked.
-const tasksOf = ({ data: { backups }, servers }, logins, inventory) => [
-  {
-    title: "Schedule backups", text: "Without a backup, a disk failure loses your keys.", tone: "warn",
-    done: backups && backups.status !== "unknown" ? backups.status !== "not_scheduled" : undefined,
-    steps: [["Add this to each voter's configuration file, and restart the nodes one at a time.", backupSchedule]],
-  },
-  {
-    title: "Run three nodes", text: "Three nodes keep running when one fails.", tone: "warn",
-    done: servers && servers.filter((s) => s.voter).length >= 3, steps: guides["Add a node"],
-  },
-  {
-    title: "Set up single sign-on", text: "Give each person their own login.", icon: "access",
-    done: logins && logins.methods.length > 0, steps: signOnSteps(),
-  },
-  {
-    title: "Revoke the root token", text: "Do this once an administrator can log in.", icon: "lock",
-    done: inventory && !inventory.root, to: href("access", { accessor: inventory?.root?.accessor }),
-  },
-];
+function signOnSteps() {
+  const consoleRedirect = serverAddress() + "/ui/vault/auth/oidc/oidc/callback";
+  return [
+    ["Create the standard policies, which include admin.", "signet apply -f /usr/share/signet/roles.hcl"],
+    ["Register Signet as a client at your identity provider, with both redirect URIs of the last step. " +
+      "Then enable the auth method.",
+      'signet auth enable oidc --description "Example Corp" --listing-visibility unauth'],
+    ["Connect it to the provider.",
+      "signet auth oidc config write --oidc-discovery-url PROVIDER_URL --oidc-client-id CLIENT_ID " +
+      "--oidc-client-secret-file client-secret.txt --default-role admin"],
+    ["Let a group log in as administrators for eight hours at a time, from the CLI and from this console.",
+      "signet auth oidc role write admin --user-claim email --oidc-scope email --oidc-scope groups " +
+      "--bound-claim groups=GROUP --policy admin --ttl 8h --max-ttl 8h " +
+      command`--allowed-redirect-uri http://localhost:8250/oidc/callback --allowed-redirect-uri ${consoleRedirect}`],
+  ];
+}
 
-export function Checklist({ checkup, inventory }) {
+const auditRetention = 'audit {\n  keep_for = "400d"\n}';
+const thenRestart = "Then restart the nodes one at a time.";
+
+// The steps for each item's ID. Later releases may have items that aren't listed here.
+const stepsOf = (id) => ({
+  voters: guides["Add a node"],
+  backups: [[`Add this to each voter's configuration file. ${thenRestart}`, backupSchedule]],
+  audit_retention: [[
+    "Choose how long each node keeps its audit log, and set that in the audit block of its configuration file. " +
+    `Older records are deleted permanently. ${thenRestart}`, auditRetention,
+  ]],
+  admin_login: signOnSteps(),
+})[id];
+
+function lookOf({ state, optional }) {
+  if (state === "done") return { tone: "good", icon: "good" };
+  if (state !== "todo" || optional) return { icon: "unknown" };
+  return { tone: "warn" };
+}
+
+function Next({ item, rootToken, onGuide }) {
+  if (item.state === "done") return html`<${Tag} tone="good">Done<//>`;
+  if (item.state !== "todo") return html`<${Tag}>Unknown<//>`;
+  if (item.optional) return html`<${Tag}>Optional<//>`;
+  if (item.id === "root_token") {
+    return html`<a class="button small" href=${href("access", { accessor: rootToken?.accessor })}>View token</a>`;
+  }
+
+  const steps = stepsOf(item.id);
+  const show = () => onGuide({ title: item.title, steps });
+  return steps && html`<${Button} kind="small" aria-label="Show steps: ${item.title}" onClick=${show}>Show steps<//>`;
+}
+
+export function Checklist({ rootToken }) {
   const [guide, setGuide] = useState();
-  const logins = useLoad((signal) => request("GET", "sys/console/logins", { signal, token: "" }), [], { once: true });
-  const tasks = tasksOf(checkup, logins.data?.data, inventory.data), operator = checkup.servers || inventory.data;
-  const action = (task) => task.done ? html`<${Tag} tone="good">Done<//>`
-    : task.done === undefined ? html`<${Tag}>Not checked<//>`
-    : task.to ? html`<a class="button small" href=${task.to}>View token</a>`
-    : html`<${Button} kind="small" aria-label="Show steps: ${task.title}" onClick=${() => setGuide(task)}>Show steps<//>`;
-  return operator && tasks.some((task) => task.done === false) && html`
-    <${Section} title="Before production" about="${tasks.filter((task) => task.done).length} of ${tasks.length} done">
+  const { data, error, busy } = usePermitted([path, "read"], (signal) => get(path, {}, signal), [], slowly);
+  if (error) return html`<p class="foot">Not checked: the production checklist.</p>`;
+  if (busy) return html`<p class="foot" aria-busy="true">Checking…</p>`;
+  if (!data) return null;
+  if (data.complete) return html`<p class="foot">The production checklist is complete.</p>`;
+
+  const required = data.items.filter((item) => !item.optional);
+  const done = required.filter((item) => item.state === "done");
+  return html`
+    <${Section} title="Before production" about="${done.length} of ${required.length} done">
       <ul class="items roomy ruled">
-        ${tasks.map((task) => html`
-          <${Item} ...${task} ...${task.done && { tone: "good", icon: "good" }}>${action(task)}<//>`)}
+        ${data.items.map((item) => html`
+          <${Item} key=${item.id} title=${item.title} text=${item.detail} ...${lookOf(item)}>
+            <${Next} item=${item} rootToken=${rootToken} onGuide=${setGuide} />
+          <//>`)}
       </ul>
+      <p class="foot">For the whole procedure, see “Go to production” in the manual (docs/production.md).</p>
       ${guide && html`<${Guide} ...${guide} onClose=${() => setGuide()} />`}
     <//>`;
 }

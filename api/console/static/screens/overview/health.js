@@ -38,7 +38,7 @@ function Figure({ label, screen = "cluster", state: [tone, state, detail] }) {
 export function Health({ checkup: { serves, busy, sources, data }, node }) {
   const state = (name, describe) => data[name] ? describe(data[name])
     : ["", "Not checked", sources[name]?.lacks ? "No permission" : busy ? "Checking…" : "Not available"];
-  const cluster = serves ? state("nodes", ({ config }) => clusterState(config.servers))
+  const cluster = serves ? state("nodes", ({ config }) => clusterState(config))
     : ["bad", node.error ? "Unreachable" : "Not ready", "This node can't handle requests"];
   return html`
     <section class="health" aria-label="Health" aria-busy=${busy}>

@@ -24,7 +24,7 @@ async function readInventory(signal) {
 export default function Overview({ node, session }) {
   const checkup = useCheckup(node);
   const inventory = usePermitted(["sys/audit/inventory", "read", "sudo"], readInventory);
-  const empty = inventory.data?.empty, checklist = html`<${Checklist} checkup=${checkup} inventory=${inventory} />`;
+  const empty = inventory.data?.empty, checklist = html`<${Checklist} rootToken=${inventory.data?.root} />`;
   return html`
     <${Heading} title="Overview">
       ${!empty && !inventory.busy && html`
