@@ -1,40 +1,41 @@
 package policy
 
 // DefaultPolicy is the initial text of the built-in default policy, which lets a token inspect,
-// renew and revoke itself, and use response wrapping. Operators can overwrite it.
-const DefaultPolicy = `# What every token may do with itself. It can be changed, not deleted.
+// renew and revoke itself, and use response wrapping. Operators can overwrite it. Initialization
+// stores a copy, so a change to this text affects only new clusters.
+const DefaultPolicy = `# Tokens get this policy by default. You can change it, but you can't delete it.
 
-# look at itself
+# Allow a token to look up its own details.
 path "auth/token/lookup-self" {
   capabilities = ["read"]
 }
 
-# live longer, as far as its own limits let it
+# Allow a token to renew itself, up to its maximum TTL.
 path "auth/token/renew-self" {
   capabilities = ["update"]
 }
 
-# end itself
+# Allow a token to revoke itself.
 path "auth/token/revoke-self" {
   capabilities = ["update"]
 }
 
-# ask what it may do
+# Allow a token to list its capabilities on a path.
 path "sys/capabilities-self" {
   capabilities = ["update"]
 }
 
-# ask which rule says so
+# Allow a token to check which policy rule applies to its requests.
 path "sys/policies/check" {
   capabilities = ["update"]
 }
 
-# wrap data of its own
+# Allow a token to wrap data in a single-use wrapping token.
 path "sys/wrapping/wrap" {
   capabilities = ["update"]
 }
 
-# unwrap a response whose wrapping token it has
+# Allow a token to unwrap a response, given its wrapping token.
 path "sys/wrapping/unwrap" {
   capabilities = ["update"]
 }
