@@ -89,6 +89,12 @@ func TestOperatorPrompts(t *testing.T) {
 	s.script(`for _ in $(seq 240); do
 		if signet operator raft list | grep -E '^n2 +voter '; then exit 0; fi; sleep 0.5
 	done; exit 1`)
+	s.typed("operator raft autopilot state", "", 0, `^failure tolerance +0 \(requests can stop`)
+	s.typed("operator checklist", "", 0, "^Run three nodes +yes +todo(?s:.*)only 2 of the 3")
+	s.typed("operator snapshot status", "", 0, "^completed restores +0")
+	s.script("signet operator snapshot save ~/backup")
+	s.typed("operator snapshot verify "+filepath.Join(dir, "backup"), "", 0, "^barrier key version +1")
+	s.typed("audit report", "", 0, "^NODE +FROM +TO +COVERAGE")
 	stopSecond()
 	stopFirst()
 

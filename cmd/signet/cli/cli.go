@@ -125,7 +125,8 @@ func extraArgument(cmd *cobra.Command, word string) error {
 			return UsageError("too many arguments: "+Printable(word), "write it as a flag: "+ours+"=…")
 		}
 	}
-	return Usage(cmd, "too many arguments: "+Printable(word))
+	hint := "usage: " + synopsis(cmd) + "; see: " + cmd.CommandPath() + " --help"
+	return UsageError("too many arguments: "+Printable(word), hint)
 }
 
 // SubcommandRequired rejects an unknown subcommand and suggests alternatives. Only the root

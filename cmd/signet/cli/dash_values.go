@@ -94,6 +94,9 @@ func flagError(cmd *cobra.Command, text string) error {
 	if ours := equivalentFlag(cmd, name); ours != "" && strings.HasPrefix(text, "unknown ") {
 		return UsageError(text, "the equivalent is: "+ours)
 	}
+	if argument := argumentForFlag(cmd, name); argument != "" && strings.HasPrefix(text, "unknown ") {
+		return UsageError(text, "pass "+argument+" as an argument: "+synopsis(cmd))
+	}
 	lacksArgument := !cmd.HasSubCommands() && cmd.ValidateArgs(nil) != nil && cmd.ValidateArgs(cmd.Flags().Args()) != nil
 	if !lacksArgument || !strings.HasPrefix(text, "unknown ") {
 		return Usage(cmd, text)

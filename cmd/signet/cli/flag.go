@@ -159,6 +159,14 @@ func (f TimeFlag) Set(text string) error {
 	return nil
 }
 
+// The server's messages for these mistakes are about JSON.
+var (
+	errWantInt    = errors.New("must be a whole number")
+	errWantCount  = errors.New("must be a whole number from 0 to 2147483647")
+	errWantNumber = errors.New("must be a number, such as 10 or 0.5")
+	errWantRate   = errors.New("must be only a number; set the period separately, as in --rate 600 --interval 1m")
+)
+
 // CountFlag accepts a non-negative integer.
 type CountFlag struct{ To *wire.Int }
 
@@ -172,7 +180,7 @@ func (f CountFlag) String() string {
 func (f CountFlag) Set(text string) error {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
-		return wire.ErrWantInt
+		return errWantCount
 	}
 	*f.To = wire.IntOf(int(n))
 	return nil
@@ -192,10 +200,15 @@ func (f FloatFlag) String() string {
 
 func (f FloatFlag) Set(text string) error {
 	v, err := wire.ParseFloat(text)
-	if err == nil {
-		*f.To = wire.FloatOf(v)
+	switch {
+	case err != nil && strings.Contains(text, "/"):
+		return errWantRate
+	case err != nil:
+		return errWantNumber
 	}
-	return err
+
+	*f.To = wire.FloatOf(v)
+	return nil
 }
 
 func (f FloatFlag) Type() string { return "number" }

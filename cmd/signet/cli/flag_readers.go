@@ -84,7 +84,7 @@ func parseFlagInt(text string) (int64, error) {
 			return n, nil
 		}
 	}
-	return 0, wire.ErrWantInt
+	return 0, errWantInt
 }
 
 func csvLine(items []string) string {

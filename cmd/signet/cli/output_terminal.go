@@ -62,12 +62,16 @@ var terminalText = map[place]map[string]string{
 		"after changes":     "max operations",
 		"old shares open":   "old shares decrypt",
 		"made":              "created",
+		"state as of":       "last change",
+		"barrier term":      "barrier key version",
 		"opens with":        "decrypts with",
 		"waits":             "disabled",
 		"spent":             "decrypt only",
 		"kept dead":         "kept destroyed",
 		" come back":        " restored",
 		" as they were":     " reverted",
+
+		"restore generation of the backup": "earlier restores",
 	},
 	inHeading: {
 		"ROTATES EVERY":   "ROTATION PERIOD",

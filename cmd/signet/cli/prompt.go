@@ -34,6 +34,9 @@ func IsNoSecret(err error) bool { return errors.As(err, new(noSecretError)) }
 func SecretFromStdin(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 || (len(args) == 1 && args[0] != "-") {
 		// Do not echo the argument: it may be the secret.
+		if err := misplacedNode(cmd, args); err != nil {
+			return err
+		}
 		return Usage(cmd, "don't pass a share or token on the command line; type it at the prompt, or pipe it in")
 	}
 	return nil

@@ -116,6 +116,8 @@ func unknownCommand(cmd *cobra.Command, args []string) error {
 	}
 	if vault := vaultCommandHint(cmd, args); vault != "" {
 		hint = vault
+	} else if guessed := guessedCommandHint(cmd, name); guessed != "" {
+		hint = guessed
 	} else if name == "signet" || name == "vault" || name == "bao" {
 		hint = "leave out the word " + name
 	} else if name == "help" {

@@ -31,7 +31,11 @@ func (rep *report) sections(inventory func([]wire.AuditKey) section) []section {
 		verdict = "INCOMPLETE"
 	}
 	logs := sectionOf("logs", cli.Row{"name", "from", "to", "finding"}, rep.Nodes, func(n wire.AuditNode) cli.Row {
-		return cli.Row{n.Node, timeCell(n.Oldest), timeCell(n.UpTo), cmp.Or(strings.Join(problemsOf(n), ". "), "answered")}
+		var coverage any = cli.Variant{Piped: "answered", Terminal: "complete"}
+		if problems := problemsOf(n); len(problems) > 0 {
+			coverage = strings.Join(problems, ". ")
+		}
+		return cli.Row{n.Node, timeCell(n.Oldest), timeCell(n.UpTo), coverage}
 	})
 	for _, text := range rep.Caveats {
 		logs.rows = append(logs.rows, cli.Row{"", "", "", text})
@@ -93,6 +97,21 @@ func sharedKeysSection(all []wire.SharedKey) section {
 	return section{"shared keys", rows}
 }
 
+// rewordForTerminal replaces the title and the column names that scripts depend on with clearer ones. In the manual, a
+// finding is an integrity failure, which none of these columns reports.
+func (s *section) rewordForTerminal() {
+	findings := map[string]string{"period": "coverage", "logs": "coverage", "unused keys": "usage"}
+	if i := slices.Index(s.rows[0], any("finding")); i >= 0 {
+		s.rows[0][i] = cmp.Or(findings[s.title], "problem")
+	}
+	if s.title == "logs" {
+		s.rows[0][0] = "node"
+	}
+
+	titles := map[string]string{"tokens made": "tokens created", "refusals": "denied and rejected requests"}
+	s.title = cmp.Or(titles[s.title], s.title)
+}
+
 func (r *run) printReport(rep *report) error {
 	switch r.format {
 	case formatJSON:
@@ -102,8 +121,7 @@ func (r *run) printReport(rep *report) error {
 	}
 	for i, s := range rep.sections(inventorySummary) {
 		if r.ToTerminal() {
-			clearer := map[string]string{"tokens made": "tokens created", "refusals": "denied and rejected requests"}
-			s.title = cmp.Or(clearer[s.title], s.title)
+			s.rewordForTerminal()
 		}
 		heading := strings.Repeat("\n", min(i, 1)) + s.title + ":"
 		if len(s.rows) == 1 {

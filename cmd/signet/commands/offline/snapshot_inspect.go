@@ -29,7 +29,8 @@ detect forgery, use "signet operator snapshot verify".`,
 		}
 		return c.Print(s, cli.Columns(
 			cli.Row{"cluster", s.ClusterID}, cli.Row{"cluster epoch", s.ClusterEpoch}, cli.Row{"members", s.Members},
-			cli.Row{"made", s.Made}, cli.Row{"state as of", s.Time}, cli.Row{"index", s.Index}, cli.Row{"barrier term", s.Term},
+			cli.Row{"made", s.Made}, cli.Row{"state as of", s.Time},
+			cli.Row{cli.Variant{Piped: "index", Terminal: "raft log index"}, s.Index}, cli.Row{"barrier term", s.Term},
 			cli.Row{"written by", s.Node + ", version " + s.Software},
 			cli.Row{"opens with", fmt.Sprintf("%d of %d shares of share generation %d", s.Threshold, s.Shares, s.ShareGeneration)},
 			cli.Row{cli.Variant{Piped: "sealed state", Terminal: "encrypted data"}, fmt.Sprintf("%d bytes", s.StateSize)},

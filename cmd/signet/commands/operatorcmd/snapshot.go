@@ -65,7 +65,11 @@ func newSnapshotVerifyCommand(c *cli.Env) *cobra.Command {
 		Use: "verify FILE", Short: "verify a backup on the server", Args: cli.ExactArgs("FILE"),
 		Long: `Sends a backup to the server, which decrypts and fully verifies it without
 changing anything. Exits with 4 if the backup is damaged, forged, or from
-another cluster. Requires update and sudo on sys/storage/raft/snapshot-verify.`,
+another cluster. Requires update and sudo on sys/storage/raft/snapshot-verify.
+
+The cluster epoch starts at 1, and increases with each recovery of the cluster.
+The barrier key encrypts Signet's storage, and the share generation identifies a
+set of unseal key shares. Each rekey starts a new generation.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		f, err := openBackup(c, args[0])
@@ -104,7 +108,8 @@ func snapshotRows(s *wire.SnapshotReport) []cli.Row {
 		opens.Terminal += " (not the current shares)"
 	}
 	return []cli.Row{
-		{"cluster", s.ClusterID}, {"cluster epoch", s.ClusterEpoch}, {"restore generation of the backup", s.Generation}, {"made", s.Made}, {"state as of", s.Time}, {"index", s.Index},
+		{"cluster", s.ClusterID}, {"cluster epoch", s.ClusterEpoch}, {"restore generation of the backup", s.Generation}, {"made", s.Made}, {"state as of", s.Time},
+		{cli.Variant{Piped: "index", Terminal: "raft log index"}, s.Index},
 		{"barrier term", s.Term}, {"written by", s.Node + ", version " + s.Software}, {"opens with", opens},
 		{"keys", s.Keys}, {"key versions", s.Versions}, {"tokens", s.Tokens}, {"policies", s.Policies}, {"issuers", s.Issuers},
 	}

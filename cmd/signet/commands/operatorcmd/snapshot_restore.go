@@ -228,8 +228,9 @@ func namesText(n wire.SnapshotNames) string {
 func newSnapshotStatusCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "show the restore generation and the progress of a restore", Args: cli.ExactArgs(),
-		Long: `Shows the cluster's generation, which is the number of completed restores, and the
-progress of a running restore. Requires read on sys/storage/raft/snapshot-status.`,
+		Long: `Shows the number of completed restores, which is the cluster's generation, and the
+progress of a running restore. Requires read on sys/storage/raft/snapshot-status.
+For the status of the scheduled backups, use "signet operator snapshot list".`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -240,11 +241,20 @@ progress of a running restore. Requires read on sys/storage/raft/snapshot-status
 		if err != nil {
 			return err
 		}
-		rows := []cli.Row{{"generation", s.Generation}, {"restoring", s.Restoring != nil}}
-		if g := s.Restoring; g != nil {
-			rows = append(rows, cli.Row{"prepared", fmt.Sprintf("%d of %d pieces, the last at %s", g.Pieces, g.Of, g.Touched.UTC().Format(time.RFC3339))})
+		rows := []cli.Row{
+			{cli.Variant{Piped: "generation", Terminal: "completed restores"}, s.Generation},
+			{cli.Variant{Piped: "restoring", Terminal: "restore in progress"}, s.Restoring != nil},
 		}
-		return c.Print(s, cli.Columns(rows...))
+		if g := s.Restoring; g != nil {
+			progress := fmt.Sprintf("%d of %d pieces, the last at %s", g.Pieces, g.Of, g.Touched.UTC().Format(time.RFC3339))
+			rows = append(rows, cli.Row{cli.Variant{Piped: "prepared", Terminal: "replicated"}, progress})
+		}
+
+		err = c.Print(s, cli.Columns(rows...))
+		if format, _ := c.Format(); format == "table" && c.ToTerminal() {
+			c.Note("for the status of the backups, run: signet operator snapshot list")
+		}
+		return err
 	})
 }
 
