@@ -39,7 +39,7 @@ func checkAdminLogin(ctx context.Context, v *replica.View) result {
 			checked[set] = true
 		}
 	}
-	return todo("No login role has a policy that can manage Signet, such as admin.")
+	return todo("Nobody can log in with a policy that manages Signet, such as admin.")
 }
 
 // loginRoles returns the token settings of the roles at a mount that accept logins.

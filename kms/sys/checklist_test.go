@@ -63,7 +63,8 @@ func TestOnlyALoginThatCanWritePoliciesIsAnAdministrator(t *testing.T) {
 	n.Grant(managesSignet)
 	wantItem(n, "without a role", "admin_login", wire.ChecklistTodo)
 
-	n.Role("ops", wire.AppRoleRequest{TokenPolicies: []string{"p"}})
+	n.Application("ops", wire.ApplicationRequest{})
+	n.Role("ops", wire.AppRoleRequest{Application: wire.StringOf("ops"), TokenPolicies: []string{"p"}})
 	wantItem(n, "with a role", "admin_login", wire.ChecklistDone)
 
 	n.Grant(`path "sys/*" { capabilities = ["read"] }`)

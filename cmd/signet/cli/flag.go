@@ -164,7 +164,7 @@ var (
 	errWantInt    = errors.New("must be a whole number")
 	errWantCount  = errors.New("must be a whole number from 0 to 2147483647")
 	errWantNumber = errors.New("must be a number, such as 10 or 0.5")
-	errWantRate   = errors.New("must be only a number; set the period separately, as in --rate 600 --interval 1m")
+	errWantRate   = errors.New("must be only a number; set the period separately, such as --rate 600 --interval 1m")
 )
 
 // CountFlag accepts a non-negative integer.
