@@ -34,7 +34,7 @@ func checkAdminLogin(ctx context.Context, v *replica.View) result {
 			}
 
 			if canWritePolicies(v, policies) {
-				return done("An administrator can log in at " + m.Name() + ".")
+				return done("An administrator can log in with the role " + role.name + " at " + m.Name() + ".")
 			}
 			checked[set] = true
 		}
@@ -42,25 +42,41 @@ func checkAdminLogin(ctx context.Context, v *replica.View) result {
 	return todo("Nobody can log in with a policy that manages Signet, such as admin.")
 }
 
-// loginRoles returns the token settings of the roles at a mount that accept logins.
-func loginRoles(v *replica.View, m *mounts.Mount) []*authstate.TokenSettings {
-	var roles []*authstate.TokenSettings
+// loginRole is a role of any auth method.
+type loginRole struct {
+	*authstate.TokenSettings
+	name string
+}
+
+// loginRoles returns the roles at a mount that accept logins.
+func loginRoles(v *replica.View, m *mounts.Mount) []loginRole {
+	var roles []loginRole
 	switch {
 	case m.Deleted != 0:
 	case m.Type == mounts.AppRoleMount:
 		for _, name := range v.AppRoleNames(m) {
-			roles = append(roles, &v.AppRole(m.RoleName(name)).TokenSettings)
+			role := v.AppRole(m.RoleName(name))
+			if role.NoSecretID || hasValidSecretID(v, role) {
+				roles = append(roles, loginRole{&role.TokenSettings, name})
+			}
 		}
 	case m.IsExternal():
 		configured := v.ExternalConfig(m) != nil
 		for _, role := range v.ExternalRoles(m) {
 			canVerify := configured || role.Cert != nil // a certificate role contains its own CA
 			if canVerify && !role.Closed {
-				roles = append(roles, &role.TokenSettings)
+				roles = append(roles, loginRole{&role.TokenSettings, role.ShortName()})
 			}
 		}
 	}
 	return roles
+}
+
+func hasValidSecretID(v *replica.View, role *authstate.AppRole) bool {
+	now := clock.Now().UnixNano()
+	valid := false
+	v.SecretIDs(role.Name, func(id *authstate.SecretID) { valid = valid || !id.Expired(now) })
+	return valid
 }
 
 func canWritePolicies(v *replica.View, names []string) bool {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
@@ -65,7 +66,10 @@ func TestOnlyALoginThatCanWritePoliciesIsAnAdministrator(t *testing.T) {
 
 	n.Application("ops", wire.ApplicationRequest{})
 	n.Role("ops", wire.AppRoleRequest{Application: wire.StringOf("ops"), TokenPolicies: []string{"p"}})
-	wantItem(n, "with a role", "admin_login", wire.ChecklistDone)
+	wantItem(n, "without a secret ID", "admin_login", wire.ChecklistTodo)
+
+	n.SecretID("ops", approle.SecretIDRequest{})
+	wantItem(n, "with a secret ID", "admin_login", wire.ChecklistDone)
 
 	n.Grant(`path "sys/*" { capabilities = ["read"] }`)
 	wantItem(n, "with a read-only policy", "admin_login", wire.ChecklistTodo)

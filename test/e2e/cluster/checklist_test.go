@@ -24,6 +24,7 @@ func TestChecklistAndFailureToleranceCoverEveryNode(t *testing.T) {
 
 	n1.Policy("admin", `path "sys/*" { capabilities = ["create", "read", "update", "sudo"] }`)
 	n1.Must("auth/approle/role/ops", object{"token_policies": "admin"})
+	n1.Must("auth/approle/role/ops/secret-id", nil)
 	admin := n1.Must("auth/token/create-orphan", object{"policies": []string{"admin"}}).Text("auth", "client_token")
 
 	var list wire.Checklist

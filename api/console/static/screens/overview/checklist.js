@@ -44,8 +44,8 @@ const stepsOf = (id) => ({
 
 function lookOf({ state, optional }) {
   if (state === "done") return { tone: "good", icon: "good" };
-  if (state !== "todo" || optional) return { icon: "unknown" };
-  return { tone: "warn" };
+  if (state !== "todo") return { icon: "unknown" };
+  return optional ? { icon: "dots" } : { tone: "warn" };
 }
 
 function Next({ item, rootToken, onGuide }) {
