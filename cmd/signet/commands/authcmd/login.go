@@ -89,6 +89,9 @@ func loginArgs(cmd *cobra.Command, args []string) error {
 
 func loginWithToken(ctx context.Context, c *cli.Env) error {
 	token, err := c.ReadSecret(ctx, "token")
+	if err != nil && client.LoginFromEnvironment().Method == "approle" {
+		return cli.WithHints(err, "to log in with SIGNET_ROLE_ID_FILE instead, run: signet login --method approle")
+	}
 	if err != nil {
 		return err
 	}
@@ -118,8 +121,7 @@ func loginWithToken(ctx context.Context, c *cli.Env) error {
 	if err := storeToken(c, token); err != nil {
 		return cannotStore(err, "token")
 	}
-	data.ID = client.Secret{} // never print the token
-	return c.Print(data, cli.Columns(tokenRows(data)...))
+	return printToken(c, data)
 }
 
 func connectAs(c *cli.Env, token client.Secret) (*client.Client, error) {

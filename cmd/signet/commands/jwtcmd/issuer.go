@@ -278,7 +278,8 @@ A key in an HSM remains there until you delete it with the vendor's tool.`,
 					"but Signet can never adopt them again", args[0], old.Device)
 			}
 		}
-		if err := confirm.AskIfGraceIsShort(ctx, args[0], grace, loss); err != nil {
+		check := func() error { return checkIssuerDeletable(ctx, j, args[0]) }
+		if err := confirm.After(check).AskIfGraceIsShort(ctx, args[0], grace, loss); err != nil {
 			return err
 		}
 
@@ -330,7 +331,8 @@ func issuerTable(c *cli.Env, i wire.IssuerData) func(io.Writer) error {
 		}
 		rows := []cli.Row{{"VERSION", "CREATED", "STATE", "KID"}}
 		for _, v := range i.Versions {
-			rows = append(rows, cli.Row{v.Version, v.CreationTime, v.State, v.KID + versionRemarks(i, v)})
+			state := cli.VersionState(v.State, !v.CompromiseTime.IsZero())
+			rows = append(rows, cli.Row{v.Version, v.CreationTime, state, v.KID + versionRemarks(i, v)})
 		}
 		return cli.Columns(rows...)(w)
 	}

@@ -131,7 +131,8 @@ func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
 			old, _ := j.ReadIssuer(ctx, issuer) // a person who may not read the issuer is asked too
 			return fmt.Sprintf(loss, issuer) + devicecmd.Remains(deviceOf(old, isPending))
 		}
-		if err := confirm.Ask(ctx, issuer, effect); err != nil {
+		check := func() error { return checkRotating(ctx, j, issuer) }
+		if err := confirm.After(check).Ask(ctx, issuer, effect); err != nil {
 			return wire.RotationData{}, err
 		}
 
@@ -242,6 +243,9 @@ Signet can't generate keys in an HSM. Unless a version is pending, an issuer
 with a device key stops signing until you adopt the next key with
 "signet issuer rotate".
 
+You can also mark a destroyed version, in case a copy of its key has leaked. It
+stays destroyed, and nobody can import its key again.
+
 --dry-run shows the impact without changing anything. It also requires the sudo
 capability.` + kidHelp,
 		Example: "  signet issuer compromise acme 1vn0... --dry-run\n  signet issuer compromise acme 1vn0... --yes",
@@ -259,9 +263,10 @@ capability.` + kidHelp,
 		}
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		if !*dry && !*yes {
-			effect := "this permanently invalidates every token that " + cli.Printable(args[0]) + " signed with this kid" +
-				deviceCompromiseEffect(ctx, j, args[0], kid)
-			if err := c.Confirm(ctx, effect, args[0]); err != nil {
+			if err := checkCompromise(ctx, j, args[0], kid, *reason); err != nil {
+				return err
+			}
+			if err := c.Confirm(ctx, compromiseEffect(ctx, j, args[0], kid), args[0]); err != nil {
 				return err
 			}
 		}
@@ -269,9 +274,12 @@ capability.` + kidHelp,
 		if err != nil {
 			return err
 		}
-		if *dry {
+		switch {
+		case *dry:
 			c.Announce("this is a dry run, so nothing was changed")
-		} else {
+		case data.State == wire.StateDestroyed:
+			c.Announce("marked version %d of the issuer %q as compromised; %s", data.Version, args[0], staysDestroyed)
+		default:
 			c.Announce("marked version %d of the issuer %q as compromised", data.Version, args[0])
 		}
 		return c.Print(data, compromiseTable(data, time.Now()))
@@ -303,7 +311,7 @@ func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error
 	rows := []cli.Row{
 		{"given up", !d.DryRun},
 		{"version", fmt.Sprintf("%d, %s", d.Version, d.KID)},
-		{"state", d.State},
+		{"state", cli.VersionState(d.State, !d.DryRun)},
 		{"signed since", at(d.SignedSince, "never")},
 		{"signed until", at(d.SignedUntil, "never")},
 		{"its tokens end by", at(d.TokensEnd, "there are none")},
@@ -332,7 +340,8 @@ For other state changes, use the rotate, activate, and compromise commands.` + k
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		kid := kidOf(ctx, c, j, args[0], args[1])
 		effect := func() string { return stateEffect(ctx, j, args[0], kid, args[2]) }
-		if err := confirm.Ask(ctx, args[0], effect); err != nil {
+		check := func() error { return checkIssuerState(ctx, j, args[0], kid, args[2]) }
+		if err := confirm.After(check).Ask(ctx, args[0], effect); err != nil {
 			return err
 		}
 
