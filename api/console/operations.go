@@ -18,10 +18,17 @@ func operationsModule() string {
 		Verifies bool   `json:"verifies,omitzero"`
 		Issues   bool   `json:"issues,omitzero"`
 		MayMiss  bool   `json:"mayMiss,omitzero"`
+		Creates  bool   `json:"creates,omitzero"`
 	}
 	var rows [][2]any
 	for _, op := range operation.All() {
-		rows = append(rows, [2]any{op.Name, row{op.Words, op.JWT == operation.Verified, op.JWT == operation.Issued, op.MayMiss()}})
+		rows = append(rows, [2]any{op.Name, row{
+			Words:    op.Words,
+			Verifies: op.JWT == operation.Verified,
+			Issues:   op.JWT == operation.Issued,
+			MayMiss:  op.MayMiss(),
+			Creates:  op.Creates,
+		}})
 	}
 	table, _ := json.Marshal(rows) // strings and Booleans cannot fail
 	codes, _ := json.Marshal(operation.MissingCodes())

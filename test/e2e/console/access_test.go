@@ -136,7 +136,7 @@ func TestAccessByRequestID(t *testing.T) {
 	p.askAccess("transit/keys")
 	const fields = `String([...document.querySelectorAll("input")].map((e) => e.value))`
 	seen := p.Eval(fields)
-	p.Click("Applications and tokens")
+	p.Click("Tokens")
 	p.Fill("Filter, or open by accessor", token)
 	p.Press("Enter")
 	seen += p.Eval(`window.visited + location.href + `+fields) + strings.Join(p.Requests(), " ")
@@ -169,7 +169,7 @@ func TestAccessWithFewRights(t *testing.T) {
 	p := logIn(t, n, n.NewToken("default"), link)
 	p.Await("Denied: list on jwt/issuers/", "No rule matches", "Policies: default", "You may not read this policy's text",
 		`path "jwt/issuers/" { capabilities = ["list"] }`)
-	p.Click("Applications and tokens")
+	p.Click("Applications")
 	p.Await("Needs list on identity/applications/")
 	p.Fill("Filter, or open by name", "shop")
 	p.Press("Enter")
@@ -208,7 +208,9 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	}
 
 	p := logIn(t, n, n.Root(), "#/access")
-	p.Await("2 applications.", "4 service tokens, 2 with the root policy", "root token console session you")
+	p.Await("4 service tokens, 2 with the root policy", "root token console session you")
+	p.Click("Applications")
+	p.Await("2 applications.")
 	p.showsMarkupAsText()
 	p.Press("j", "j", "Enter")
 	p.Await("Application shop", "Active.", "constructor = "+markup)
@@ -231,7 +233,7 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	p.askAccess("POST /v1/transit/sign/release")
 	p.Await("Allowed by policy: update on transit/sign/release", "the role team/eu/till")
 
-	p.Click("Applications and tokens")
+	p.Click("Tokens")
 	p.Click("token-deploy")
 	p.Await("__proto__ = " + markup)
 	p.showsMarkupAsText()

@@ -176,7 +176,7 @@ func TestAuditExplorer(t *testing.T) {
 	p.Press("j", "Enter")
 	p.Until(`[...document.links].some((a) => a.text === "Why was it denied?" && a.hash === "#/access?request_id=` + denied + `")`)
 	p.Await("Reason Based on current policies No rule matches this path")
-	p.Until(`document.querySelector("a[href='#/grant?mount=transit&key=web&allow=sign']")`)
+	p.Until(`document.querySelector("a[href='#/grant?request_id=` + denied + `']")`)
 	for range 20 {
 		n.Get("transit/keys/web", n.Root())
 	}

@@ -110,7 +110,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	create()
 	p.Await("Edit as a draft")
 
-	p.visit("#/access")
+	p.visit("#/access?part=applications")
 	p.Click("Create application")
 	p.fill("Name", "shop", "Description", awkward, "Own policies", "shop\nmissing", "Metadata", "no pair")
 	p.Click("Create")

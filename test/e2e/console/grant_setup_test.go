@@ -136,7 +136,7 @@ func setUpService(p *page, w *workspace, _ *mockissuer.Issuer) string {
 		w.write(name, p.Eval(fmt.Sprintf(`document.querySelectorAll("dialog .copyable code")[%d].textContent`, i))+"\n")
 	}
 	p.Click("Done")
-	return p.setup(0)
+	return p.setup(0) + p.setup(1)
 }
 
 // After each caller's setup, the key's snippets work, and the token can't outlive the lifetime in the form.

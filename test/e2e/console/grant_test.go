@@ -102,7 +102,7 @@ func TestGrantAccess(t *testing.T) {
 		}
 	}
 
-	p.visit("#/grant?mount=nowhere&key=release&allow=verify")
+	p.visit("#/grant?mount=nowhere&key=release")
 	p.Click("Pod")
 	rejected("one namespace", "Namespace", "a, b", "Service account", "gate", grantName, "gate")
 	p.Fill("Namespace", "shop")

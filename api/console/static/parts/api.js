@@ -97,7 +97,7 @@ const refreshPeriod = 10_000; // no faster, because each read is an audit record
  * tab is visible. Returns { data, error, reload }; both are undefined at first. A failed refresh keeps the old
  * data beside its error. With a falsy `load`, nothing is loaded.
  */
-export function useLoad(load, deps, { once, period = refreshPeriod } = {}) {
+export function useLoad(load, deps, { once = false, period = refreshPeriod } = {}) {
   const key = JSON.stringify([!load, deps]);
   const [result, setResult] = useState({});
   const [round, setRound] = useState(0);

@@ -10,25 +10,29 @@ import { Roles } from "./roles.js";
 import { ServiceToken, ServiceTokens } from "./tokens.js";
 import { WhyDenied } from "./why.js";
 
-function Callers(props) {
+/** Returns a tab that lists objects, below the one that the fragment's `open` names. */
+const listWith = (List, Open, open) => function Tab(props) {
   const [changes, setChanges] = useState(0);
-  const { application, accessor } = props.params, Open = application ? Application : accessor && ServiceToken;
+  const id = props.params[open];
   return html`
-    ${Open && html`<${Open} key=${application ?? accessor} ...${props} onChange=${() => setChanges(changes + 1)} />`}
-    <div class="access-pair">
-      <${Applications} ...${props} changes=${changes} /><${ServiceTokens} ...${props} changes=${changes} />
-    </div>`;
-}
+    ${id && html`<${Open} key=${id} ...${props} onChange=${() => setChanges(changes + 1)} />`}
+    <${List} ...${props} changes=${changes} />`;
+};
 
 const parts = new Map([
-  ["", ["Applications and tokens", Callers]], ["roles", ["Roles", Roles]], ["policies", ["Policies", Policies]],
-  ["limits", ["Rate limits", Limits]], ["check", ["Check access", WhyDenied]],
+  ["", ["Tokens", listWith(ServiceTokens, ServiceToken, "accessor")]],
+  ["applications", ["Applications", listWith(Applications, Application, "application")]],
+  ["roles", ["Roles", Roles]],
+  ["policies", ["Policies", Policies]],
+  ["limits", ["Rate limits", Limits]],
+  ["check", ["Check access", WhyDenied]],
 ]);
 
 function partOf(params) {
   if (parts.has(params.get("part"))) return params.get("part");
-  const has = (...names) => names.some((name) => params.has(name));
-  return has("path", "request_id", "who") && !has("application", "accessor") ? "check" : "";
+  if (params.has("application")) return "applications";
+  if (params.has("accessor")) return "";
+  return ["path", "request_id", "who"].some((name) => params.has(name)) ? "check" : "";
 }
 
 export default function Access({ params, session }) {
@@ -40,5 +44,6 @@ export default function Access({ params, session }) {
       <a class="button ${part === "check" ? "" : "primary"}" href=${href("grant")}>Grant access</a>
     <//>
     <${Tabs} label="Access" tabs=${tabs} />
-    <${parts.get(part)[1]} params=${Object.fromEntries(params)} session=${session} drafts=${drafts} />`;
+    <${parts.get(part)[1]} params=${{ ...Object.fromEntries(params), part }} session=${session}
+      drafts=${drafts} />`;
 }

@@ -5,6 +5,7 @@ import { Button, Checkbox, Field, Notice, Tag } from "../../parts/controls.js";
 import { html, useEffect, useRef, useState } from "../../parts/html.js";
 import { Icon } from "../../parts/icon.js";
 import { Text, count } from "../../parts/text.js";
+import { withRule } from "./rule.js";
 import { code, sentence } from "./shared.js";
 
 export function Verdict({ allowed, title, reason, hints }) {
@@ -82,8 +83,11 @@ function Save({ name, draft, onDone, onClose }) {
     <//>`;
 }
 
-/** `check` is the body of sys/policies/check that a draft is tried with, and `rule` a rule that may allow it. */
-export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
+/**
+ * `check` is the body of sys/policies/check that a draft is tried with, and `rule` a rule that may allow it. With
+ * `propose`, the policy opens as a draft that has the rule.
+ */
+export function Policy({ name, marks = [], check, rule, propose, drafts, onSaved }) {
   const stored = useLoad((signal) => read(name, signal), [name], { once: true });
   const lacks = useRights([`sys/policies/acl/${name}`])(`sys/policies/acl/${name}`, "update");
   const [{ saving, saved }, setState] = useState({});
@@ -94,10 +98,13 @@ export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
   const body = { policy: draft?.tried, ...check && { ...check, draft_of: name } };
   const trial = useLoad(body.policy &&
     ((signal) => request("POST", "sys/policies/check", { body, signal, ownWarnings: true })), [body], { once: true });
-  const begin = (added) => {
-    const text = added ? `${stored.data.trimEnd()}\n${added}`.trimStart() : stored.data;
-    setDraft({ base: stored.data, text, tried: added && text }), refocus();
+  const draftWith = (added) => {
+    const text = added ? withRule(stored.data, added) : stored.data;
+    setDraft({ base: stored.data, text, tried: added && text });
   };
+  const begin = (added) => (draftWith(added), refocus());
+  const canPropose = !!(propose && rule) && stored.data !== undefined;
+  useEffect(() => void (canPropose && !draft && draftWith(rule)), [canPropose]);
   const onDone = (response) => (setDraft(undefined, { saved: response }), stored.reload(), onSaved(), refocus());
 
   if (stored.error?.code === "permission_denied") {
@@ -107,13 +114,14 @@ export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
     return stored.error ? html`<${Problem} error=${stored.error} />` : html`<p class="muted" aria-busy="true">Loading…</p>`;
   }
   const { data: result, warnings } = trial.data ?? {};
+  const passed = draft?.text === draft?.tried && (result?.allowed ?? result?.valid);
   return html`
     <div class="stack" ref=${box} tabindex="-1">
       ${saved && html`<${Notice} tone=${saved.warnings ? "warn" : "good"}>Saved. ${saved.warnings?.map(sentence)}<//>`}
       ${draft ? html`
         <${Field} label="Draft of ${name}" rows="12" mono value=${draft.text}
           onChange=${(text) => setDraft({ ...draft, text })}
-          hint="Not saved. It is lost when you leave Access." />
+          hint="Not saved. It is lost when you leave this screen." />
         ${draft.text !== draft.tried ? html`<p class="muted">This text has not been tried.</p>` : html`
           <${Problem} error=${trial.error} />
           ${result && html`<${Verdict} allowed=${result.allowed ?? result.valid} reason=${result.reason}
@@ -121,10 +129,11 @@ export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
             title=${check ? `The draft ${result.allowed ? "allows" : "denies"} it`
               : `Valid, with ${count(result.rules, "rule")}`} />`}`}
         <div class="row">
-          <${Button} kind="primary" onClick=${() => (setDraft({ ...draft, tried: draft.text }), trial.reload())}>
+          <${Button} kind=${passed ? "" : "primary"}
+            onClick=${() => (setDraft({ ...draft, tried: draft.text }), trial.reload())}>
             Try the draft
           <//>
-          <${Action} lacks=${lacks} onClick=${() => setState({ saving: true })}>Save…<//>
+          <${Action} kind=${passed ? "primary" : ""} lacks=${lacks} onClick=${() => setState({ saving: true })}>Save…<//>
           <${Button} onClick=${() => (setDraft(), stored.reload(), refocus())}>Discard<//>
         </div>
         ${saving && html`<${Save} name=${name} draft=${draft} onDone=${onDone} onClose=${() => setState({})} />`}` : html`
@@ -134,7 +143,7 @@ export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
           : html`<p>The policy ${code(name)} does not exist, and grants nothing.</p>`}
         ${name !== "root" && html`
           <div class="row">
-            ${rule && !/^\s*{/.test(stored.data) && html`
+            ${rule && html`
               <${Button} kind="primary" onClick=${() => begin(rule)}>Try the rule in a draft<//>`}
             <${Button} onClick=${() => begin()}>Edit as a draft<//>
           </div>`}`}

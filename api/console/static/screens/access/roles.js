@@ -71,7 +71,7 @@ export function Roles({ params }) {
       add=${html`<${Edit} look="small" kind=${kinds.role}
         onDone=${(name) => (from.reload(), openRole(name))}>Create AppRole<//>`}
       lead=${errors?.length ? "This list is incomplete. Open a role as NAME, MOUNT/NAME or token/NAME." : !rows?.length
-        ? "No roles yet. To let a CI job, Pod, or service log in, choose Grant access." : `${count(rows.length, "role")}.`}>
+        ? "No roles yet. To let a person or a service log in, choose Grant access." : `${count(rows.length, "role")}.`}>
       ${errors?.map((error) => error.lacks ? html`<${Needs} lacks=${error.lacks} />` : html`<${Problem} error=${error} />`)}
     <//>`;
 }

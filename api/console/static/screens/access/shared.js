@@ -65,7 +65,7 @@ export function Listing({ title, from, params, open, label, columns, lead, add, 
   };
   const rows = from.data?.rows.filter((row) =>
     `${row.id} ${row.words ?? ""}`.toLowerCase().includes(text.trim().toLowerCase())) ?? [];
-  const at = (id) => ({ ...params, application: "", accessor: "", [open]: id });
+  const at = (id) => ({ ...params, [open]: id });
   const field = useRef();
   const onSubmit = (e) => (e.preventDefault(), go("access", at(field.current.value.trim())));
   useEffect(() => void (document.activeElement !== field.current && (field.current.value = text)),

@@ -1,20 +1,17 @@
 // Service tokens.
-import { Action, ActionDialog, Loaded, Needs, command, usePermitted, useRights } from "../../parts/actions.js";
-import { post, useLoad } from "../../parts/api.js";
-import { Notice, Tag } from "../../parts/controls.js";
+import { Action, Loaded, Needs, usePermitted, useRights } from "../../parts/actions.js";
+import { useLoad } from "../../parts/api.js";
+import { Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { readPage } from "../../parts/pages.js";
 import { count } from "../../parts/text.js";
-import { relative } from "../../parts/time.js";
 import { PageLinks, note, pairs, time, usePage } from "./pages.js";
+import { RevokeToken } from "./revoke.js";
 import { Facts, Listing, Opened, code, link, links } from "./shared.js";
+import { expiryInWords, expiryOf, isRoot, isSession, lookUp, nameOf, parentCanExtend, roleOf } from "./token.js";
 
-const lookUp = (accessor, signal) => post("auth/token/lookup-accessor", { accessor }, signal);
-const isSession = (token) => token?.path === "sys/console/session";
-const isRoot = (token) => !!token?.policies?.includes("root");
-
-/** Only a login's metadata is trusted, because the creator of any other token chooses its own. */
-const roleOf = (token) => /^auth\/(?!token\/).+\/login$/.test(token?.path) ? token.meta?.role_name : token?.role;
+const roleLink = (token) => roleOf(token) && links([roleOf(token)], "roles");
+const endings = { revoked: "Revoked, with its children.", kept: "Revoked. Its children were kept." };
 
 /** Root tokens of all pages. Only a lookup tells which of them are console sessions. */
 async function rootTokens(signal) {
@@ -32,15 +29,13 @@ export function ServiceTokens({ params, session, changes }) {
   const entries = new Map([...roots.data ?? [],
     ...data?.entries.filter(([id, token]) => token || !roots.data?.some(([root]) => root === id)) ?? []]);
   const rows = [...entries].map(([id, t]) => ({
-    id, name: t?.display_name, root: isRoot(t), rank: isRoot(t) ? +isSession(t) : id === session.accessor ? 2 : 3,
+    id, name: t && nameOf(t), root: isRoot(t), rank: isRoot(t) ? +isSession(t) : id === session.accessor ? 2 : 3,
     words: t && [t.display_name, t.application, roleOf(t), t.policies, isSession(t) && "console session"]
       .filter(Boolean),
     note: html` ${isRoot(t) && html`<${Tag} tone="warn">root token<//> `}${isSession(t) && html`
       <${Tag}>console session<//> `}
-      ${id === session.accessor && html`<${Tag} tone="accent">you<//>`}${t && note(id)}
-      ${roleOf(t) && note(`role ${roleOf(t)}`)}`,
-    cells: t ? [links(t.policies, "policies"), t.expire_time ? relative(t.expire_time) : "never"]
-      : ["not readable, or expired", ""],
+      ${id === session.accessor && html`<${Tag} tone="accent">you<//>`}${t && note(id)}`,
+    cells: t ? [roleLink(t), links(t.policies, "policies"), expiryInWords(t)] : ["", "not readable, or expired", ""],
   })).sort((a, b) => a.rank - b.rank);
   const root = rows.filter((row) => row.root).length;
   const lead = count(rows.length, "service token") +
@@ -51,7 +46,8 @@ export function ServiceTokens({ params, session, changes }) {
     <${Listing} title="Service tokens"
       from=${{ data: (data || roots.data) && { rows }, error, lacks: !roots.data && lacks }} params=${params}
       open="accessor" label="Filter, or open by accessor"
-      lead=${lead} columns=${["Token", "Policies", "Expires"]} create="signet token create --policy POLICY --ttl 12h">
+      lead=${lead} columns=${["Token", "Role", "Policies", "Expires"]}
+      create="signet token create --orphan --policy POLICY --ttl 12h">
       ${lacks && roots.data && html`<p>Only root tokens are listed. <${Needs} lacks=${lacks} /></p>`}
       <${PageLinks} page=${data} params=${params} cursor="tokens_after" />
       <p class="small muted">
@@ -63,25 +59,28 @@ export function ServiceTokens({ params, session, changes }) {
 export function ServiceToken({ params, session, onChange }) {
   const { accessor } = params;
   const [state, setState] = useState();
-  const loaded = useLoad(state !== "revoked" && ((signal) => lookUp(accessor, signal)), [accessor]);
+  const loaded = useLoad(!endings[state] && ((signal) => lookUp(accessor, signal)), [accessor]);
   const lacks = useRights(["auth/token/revoke-accessor"])("auth/token/revoke-accessor", "update");
-  const gone = state === "revoked" || loaded.error?.code === "token_not_found", token = loaded.data;
+  const gone = endings[state] || loaded.error?.code === "token_not_found";
   return html`
     <${Opened} title="Service token ${accessor}" back=${{ ...params, accessor: "" }}>
       ${gone ? html`
         <p class="pad lead" role="status">
-          ${state === "revoked" ? "Revoked, with its children." : "No valid service token has this accessor."}
+          ${endings[state] ?? "No valid service token has this accessor."}
         </p>` : html`
         <${Loaded} from=${loaded}>${(t) => html`
           <div class="pad stack">
             <p class="lead">
-              This ${isSession(t) ? "console session" : "token"} ${t.expire_time ? `expires ${relative(t.expire_time)}`
-                : "never expires"}.
+              This ${isSession(t) ? "console session" : isRoot(t) ? "root token" : "token"}
+              ${" "}${expiryOf(t) ? `expires ${expiryInWords(t)}` : "never expires"}
+              ${parentCanExtend(t) && ", unless the parent is renewed"}.
             </p>
             <${Facts} rows=${[
-              ["Name", t.display_name], ["Policies", links(t.policies, "policies")],
+              ["Name", nameOf(t)], ["Role", roleLink(t)], ["Policies", links(t.policies, "policies")],
               ["Application", t.application && link(t.application, { application: t.application })],
-              ["Created", time(t.issue_time)], ["Created by", code(t.path)], ["Expires", time(t.expire_time)],
+              ["Created", time(t.issue_time)], ["Created by", code(t.path)], ["Expires", time(expiryOf(t))],
+              ["Own expiry", t.effective_expire_time && time(t.expire_time)],
+              ["Parent's limit", time(t.parent_max_expire_time)],
               ["Uses left", t.num_uses > 0 && String(t.num_uses)],
               ["Bound to", t.bound_cidrs?.join(", ")], ...pairs(t.meta),
             ]} />
@@ -93,17 +92,7 @@ export function ServiceToken({ params, session, onChange }) {
         ${!gone && link("Check its access", { who: "accessor", name: accessor })}
       </div>
       ${state === "asking" && html`
-        <${ActionDialog} title="Revoke the token?" confirm="Revoke" danger
-          command=${command`signet token revoke --accessor ${accessor}`}
-          act=${() => post("auth/token/revoke-accessor", { accessor })}
-          onDone=${() => (setState("revoked"), onChange())} onClose=${() => setState()}>
-          <p>
-            ${code(token?.display_name ?? accessor)}, its children, and its console sessions stop working on every node.
-            ${" "}This cannot be undone.
-          </p>
-          ${accessor === session.accessor && html`<${Notice} tone="warn">This is your session: you will be logged out.<//>`}
-          ${isRoot(token) && !isSession(token) && html`
-            <${Notice} tone="warn">If this is the last root token, making a new one takes the unseal shares.<//>`}
-        <//>`}
+        <${RevokeToken} accessor=${accessor} session=${session} onClose=${() => setState()}
+          onDone=${(kept) => (setState(kept ? "kept" : "revoked"), onChange())} />`}
     <//>`;
 }

@@ -7,7 +7,10 @@ import { readPage } from "../../parts/pages.js";
 import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
 import { Time } from "../../parts/time.js";
+import { callerOf } from "../audit/records.js";
+import { operationOf } from "../audit/words.js";
 import { Policy, Verdict } from "./policy.js";
+import { missingRule, ruleText } from "./rule.js";
 import { Facts, code, link, links, looksSecret, readRole, secretRefused } from "./shared.js";
 
 const capabilities = ["update", "read", "list", "create", "delete", "sudo"];
@@ -43,7 +46,7 @@ const causes = new Map(Object.entries({
   unsupported_path: "No endpoint has this path.",
 }));
 
-async function findRecord(request_id, signal) {
+export async function findRecord(request_id, signal) {
   for (let after, pages = 1; ; pages++) {
     const page = await readPage("search", { request_id, after }, signal);
     const record = page.records.map(({ line }) => JSON.parse(line))
@@ -53,7 +56,7 @@ async function findRecord(request_id, signal) {
   }
 }
 
-function Request({ record, nodes, incomplete, next }) {
+export function Request({ record, nodes, incomplete, next }) {
   if (!record) {
     const silent = nodes.filter((node) => !node.answered).map((node) => ` Node ${node.node} did not respond.`).join("");
     return html`
@@ -76,10 +79,10 @@ function Request({ record, nodes, incomplete, next }) {
     <${Facts} rows=${[
       ["Request", code(`${record.method} ${record.path}`)], ["Time", html`
         <${Time} value=${record.time} />`], ["From", record.remote],
-      ["Token", accessor && link(record.display_name ?? accessor, { accessor })], [
+      ["Token", accessor && link(callerOf(record), { accessor })], [
         "Application", application && link(application, { application }),
       ],
-      ["Role", record.fields?.role], ["Cause", record.fields?.cause ?? record.fields?.reason],
+      ["Role", record.fields?.role ?? record.fields?.caller_role], ["Cause", record.fields?.cause ?? record.fields?.reason],
       ["Detail", record.fields?.detail],
       ["Audit", link("The whole record", { request_id }, "audit")],
     ]} />`;
@@ -89,6 +92,8 @@ function Request({ record, nodes, incomplete, next }) {
 export const deniedIn = (record, session) => record?.code === "permission_denied" && record.policies && {
   who: record.accessor === session.accessor ? "self" : "policies", name: record.policies.join(), path: record.path,
   capability: record.operation === "transit/keys/create" ? "create" : capabilityOf(record.method),
+  // The record of a write doesn't say whether its object existed.
+  create: !!operationOf(record).creates && record.operation.endsWith("/write"),
 };
 
 export function WhyDenied({ params, session, drafts }) {
@@ -107,6 +112,7 @@ export function WhyDenied({ params, session, drafts }) {
   const submit = (e) => {
     e.preventDefault();
     const next = { ...form, name: form.who === "self" ? "" : form.name.trim(), ...questionIn(form.path.trim()) };
+    delete next.create; // only a record implies it
     const problem = !next.request_id && faultOf(next);
     setFault(problem);
     const kept = (text) => looksSecret(text) ? "" : text;
@@ -149,7 +155,7 @@ export const needsSudo = (at, capability) => sudoAlways.test(at) || !["read", "l
   (sudoToWrite.test(at) || /\/keys\/[^/]+\/approval-rule(\/recover)?$/.test(at));
 
 /** Returns the policies to check, and how sys/policies/check selects them. */
-async function callerOf({ who, name, role }, session, signal) {
+async function policiesOf({ who, name, role }, session, signal) {
   if (who === "self") return { policies: session.policies, select: {} };
   if (who === "accessor") {
     const token = await post("auth/token/lookup-accessor", { accessor: name }, signal)
@@ -166,9 +172,10 @@ async function callerOf({ who, name, role }, session, signal) {
 }
 
 export async function checkAccess(question, session, signal) {
-  const { capability } = question, caller = await callerOf(question, session, signal);
+  const { capability } = question, caller = await policiesOf(question, session, signal);
   const at = capability === "list" ? question.path.replace(/\/?$/, "/") : question.path;
-  const needed = [...new Set([capability, needsSudo(at, capability) ? "sudo" : capability])];
+  const sudo = question.sudo || needsSudo(at, capability);
+  const needed = [...new Set([question.create && "create", capability, sudo && "sudo"].filter(Boolean))];
   const body = { path: at, capabilities: needed, ...caller.select };
   const result = await post("sys/policies/check", body, signal).catch(async (error) => {
     if (error.code !== "permission_denied") throw error;
@@ -185,14 +192,8 @@ export async function checkAccess(question, session, signal) {
   return { ...caller, body, result };
 }
 
-/** An exact rule replaces the deciding one, so it must repeat what that one grants. */
-function ruleFor({ path: at, capabilities }, result) {
-  const all = new Set([...result.capabilities.filter((held) => held !== "deny"), ...capabilities]);
-  return /^\w[\w.:@/-]*$/.test(at) && `path "${at}" {\n  capabilities = ["${[...all].join('", "')}"]\n}\n`;
-}
-
 /** The rules that the answer names, the deciding one first. Near misses are named only in its hints. */
-function marksOf({ allowed, rule, others, hints }) {
+export function marksOf({ allowed, rule, others, hints }) {
   const mark = (policies, pattern, tone, label) => policies.split(",").map((policy) => ({ policy, pattern, tone, label }));
   return [
     rule ? mark(rule.policy, rule.path, allowed ? "good" : "bad", "decides") : [],
@@ -214,7 +215,7 @@ function Answer({ question, request, round, session, drafts, children }) {
     chosen.path === body?.path && chosen.name, marks[0]?.policy, policies.find((one) => one !== "default"), policies[0],
   ]
     .find((one) => policies.includes(one));
-  const rule = result?.allowed === false && ruleFor(body, result);
+  const rule = result?.allowed === false && missingRule(body, result);
   const flag = (option, values) => [values ?? []].flat().flatMap((value) => [option, value]);
   const flags = data && [
     ...flag("--capability", body.capabilities), ...flag("--accessor", body.accessor), ...flag("--policy", body.policies),
@@ -252,7 +253,8 @@ function Answer({ question, request, round, session, drafts, children }) {
         ${rule && html`
           <h3>The rule to add, or to ask an operator for</h3>
           <div class="row command">
-            <pre class="spacer">${rule}</pre><${CopyButton} kind="small" text=${rule}>Copy the rule<//>
+            <pre class="spacer">${ruleText(rule)}</pre>
+            <${CopyButton} kind="small" text=${ruleText(rule)}>Copy the rule<//>
           </div>
           ${result.rule?.path === body.path && result.rule.capabilities.includes("deny") && html`
             <p>The deny on the same path wins over it, and must be removed.</p>`}`}

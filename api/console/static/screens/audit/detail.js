@@ -30,13 +30,6 @@ function valuesOf(value, label = "") {
   return value === undefined ? [] : [[label, String(value), value !== "" && String(value).length < 200 && filter]];
 }
 
-/** Returns the parameters with which Grant access preselects the key or profile of a path. */
-function targetOf(at) {
-  const [, issuer, profile] = /^jwt\/sign\/([^/]+)\/([^/]+)$/.exec(at) ?? [];
-  const [, mount, allow, key] = /^(?!jwt\/|sys\/|auth\/)(.+?)\/(sign|verify|encrypt|decrypt|hmac)\/([^/]+)/.exec(at) ?? [];
-  return issuer ? { issuer, profile } : key && { mount, key, allow };
-}
-
 function Denial({ r, session }) {
   const check = usePermitted(["sys/policies/check", "update"], (signal) =>
     checkAccess(deniedIn(r, session), session, signal));
@@ -47,7 +40,8 @@ function Denial({ r, session }) {
         <p>${result.allowed && "The policies allow this path now. "}${sentence(result.reason ?? "")}</p>
         <p class="muted">Policies: ${links(r.policies, "policies")}</p>`}
       <//>
-      ${targetOf(r.path) && html`<p><a class="button small" href=${href("grant", targetOf(r.path))}>Grant access</a></p>`}
+      ${r.request_id && !check.data?.result.allowed && html`
+        <p><a class="button small" href=${href("grant", { request_id: r.request_id })}>Grant access</a></p>`}
     </div>`;
 }
 

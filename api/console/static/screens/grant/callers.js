@@ -1,5 +1,6 @@
 // The kinds of caller that Grant access knows, and the role that each one gets.
-import { named, phrase } from "../../parts/phrase.js";
+import { joined, named, phrase } from "../../parts/phrase.js";
+import { serverAddress } from "../../parts/route.js";
 
 export const platforms = {
   github: {
@@ -18,6 +19,12 @@ export const platforms = {
 };
 
 const shown = (value) => named(value || "…");
+
+const linesOf = (text) => text.split("\n").map((line) => line.trim()).filter(Boolean);
+
+/** The addresses to which the provider sends people back, for the CLI and for this console. */
+export const redirectURIs = (mount) =>
+  ["http://localhost:8250/oidc/callback", `${serverAddress()}/ui/vault/auth/${mount}/oidc/callback`];
 
 /** Each has the `type` of its auth method, and functions of the form: its role, a phrase, and what is wrong, if anything. */
 export const callers = {
@@ -55,5 +62,28 @@ export const callers = {
     label: "Service", about: "With an AppRole", type: "approle",
     role: ({ application }) => application ? { application } : {},
     who: ({ name }) => phrase`Services that log in with the new role ${shown(name)}`,
+  },
+  people: {
+    label: "People", about: "With single sign-on", type: "oidc",
+    role: ({ claim, values, userClaim, scopes, mount }) => ({
+      role_type: "oidc",
+      user_claim: userClaim,
+      oidc_scopes: scopes.match(/[^\s,]+/g) ?? [],
+      // At many providers, people can enter an address that isn't theirs.
+      bound_claims: { [claim]: linesOf(values), ...claim === "email" && { email_verified: true } },
+      allowed_redirect_uris: redirectURIs(mount),
+    }),
+    who({ claim, values }) {
+      const [first, ...others] = linesOf(values);
+      const alternatives = joined([shown(first), ...others.flatMap((value) => [" or ", named(value)])]);
+      return phrase`People whose ${shown(claim)} claim has ${alternatives}`;
+    },
+    fault({ allow, claim, values, userClaim }) {
+      if (!claim || !userClaim) return "enter the names of both claims";
+      if (!values) return `enter at least one ${allow}`;
+      if (claim === "email" && !linesOf(values).every((value) => /^[^\s,;<>*]+@[^\s,;<>*]+$/.test(value))) {
+        return "enter one complete email address on each line";
+      }
+    },
   },
 };

@@ -16,15 +16,17 @@ function RoleCredentials({ at, form }) {
     lacks=${lacks} />`;
 }
 
-export function Granted({ form, role, target, warnings }) {
-  const { mount, key, issuer } = target;
+export function Granted({ form, plan, role, target, warnings }) {
+  const { mount, key, issuer } = target ?? {};
+  const hasNewPolicy = plan.some(({ type }) => type === "policy");
   useTop();
   return html`
     <div class="stack">
       <${Notice} tone="good">
         <b>
           Access granted.
-        </b> Signet created the policy ${links([form.name], "policies")} and the role ${links([role.label], "roles")}.
+        </b> Signet created ${hasNewPolicy && html`the policy ${links([form.name], "policies")} and${" "}`}
+        the role ${links([role.label], "roles")}.
       <//>
       ${warnings.length > 0 && html`<${Notice} tone="warn"><${WarningLines} texts=${warnings} /><//>`}
       <h2>Set up the login</h2>
@@ -35,10 +37,11 @@ export function Granted({ form, role, target, warnings }) {
       ${form.caller === "service" && html`<${RoleCredentials} at=${role.at} form=${form} />`}
       ${setupOf({ ...form, address: serverAddress() }).map(({ head, lines, note }) => html`
         <${Code} head=${head} text=${lines.join("\n") + "\n"}>${note}<//>`)}
-      <p>
-        <a class="button primary" href=${href(issuer ? "issuers" : "keys", { mount, key, issuer })}>
-          View ${issuer ? "issuer" : "key"}
-        </a>
-      </p>
+      ${target && html`
+        <p>
+          <a class="button primary" href=${href(issuer ? "issuers" : "keys", { mount, key, issuer })}>
+            View ${issuer ? "issuer" : "key"}
+          </a>
+        </p>`}
     </div>`;
 }

@@ -1,4 +1,4 @@
-// Grant access: creates a policy and a role for a CI job, a Pod, or a service.
+// Grant access: creates a policy and a role for a CI job, a Pod, a service, or people.
 import { Loaded, Problem, usePermitted } from "../../parts/actions.js";
 import { get, path, useAction, useLoad } from "../../parts/api.js";
 import { Code } from "../../parts/code.js";
@@ -11,20 +11,23 @@ import { Text, isPlainPath, listOf } from "../../parts/text.js";
 import { WarningLines } from "../../parts/warnings.js";
 import { code, links } from "../access/shared.js";
 import { callers } from "./callers.js";
+import { GrantDenied } from "./denied.js";
 import { Granted } from "./done.js";
 import { grantedOf, pickOf, targetID, targetName } from "./permissions.js";
 import { Picker } from "./picker.js";
 import { applyFileOf, carryOut, faultOf, planOf } from "./plan.js";
 import { linkedTarget, loadTargets } from "./targets.js";
-import { CallerFields, tidied, withDefaults } from "./who.js";
+import { CallerFields, ExistingPolicy, tidied, withDefaults } from "./who.js";
 
 const lifetimes = [["10m", "10 minutes"], ["30m", "30 minutes"], ["1h", "1 hour"], ["8h", "8 hours"]];
 
 function summaryOf(form, picks) {
   const deeds = picks.filter((pick) => pick.allowed.length).map((pick, i) =>
     phrase`${i ? ", and to " : ""}${listOf(grantedOf(pick).map(({ words }) => words))} ${named(targetName(pick))}`);
-  return deeds.length ? phrase`${callers[form.caller].who(form)} will be able to ${joined(deeds)}.`
-    : "Choose a key or a profile.";
+  const who = callers[form.caller].who(form);
+  const policy = form.policy && phrase`get the policy ${named(form.policy)}`;
+  if (!deeds.length) return policy ? phrase`${who} will ${policy}.` : "Choose a key or a profile.";
+  return phrase`${who} will be able to ${joined(deeds)}.${policy && phrase` They will also ${policy}.`}`;
 }
 
 function Inherited({ application }) {
@@ -44,7 +47,7 @@ function Summary({ form, picks }) {
     <div class="notice"><div class="stack">
       <p><${Phrase} value=${summaryOf(form, picks)} /></p>
       ${form.caller === "service" && form.application && html`<${Inherited} application=${form.application} />`}
-      ${allowed.length > 0 && html`
+      ${(allowed.length > 0 || form.policy) && html`
         <p>
           ${allowed.includes("sign") && "Signing includes requesting approvals and reading the key's requests. "}
           Each token also has the ${links(["default"], "policies")} policy, and expires
@@ -73,17 +76,23 @@ function Flow({ targets, partial, initial, methods }) {
       setTyped((old) => ({ ...old, ...Object.fromEntries(dependents.map((one) => [one])), [name]: value })),
   });
   const saved = [...written.values()], warnings = saved.flatMap((write) => write.warnings);
+  const forPeople = form.caller === "people";
+  const creates = plan.some(({ type }) => type === "policy") ? "policy and role" : "role";
   const file = `${isPlainPath(form.name) ? form.name : "access"}.hcl`;
   return html`
     <div class="columns grant">
       ${submit.data ? html`<${Granted} ...${submit.data} warnings=${warnings} />` : html`
         <form class="flow" onSubmit=${submit.run}>
           <section><h2>Who needs access?</h2><${CallerFields} form=${form} field=${field} methods=${methods} /></section>
-          <section><h2>What can it use?</h2><${Picker} ...${{ targets, partial, picks }} onChange=${setPicks} /></section>
+          <section>
+            <h2>What can ${forPeople ? "they" : "it"} use?</h2>
+            <${Picker} ...${{ targets, partial, picks }} onChange=${setPicks} />
+            ${forPeople && html`<${ExistingPolicy} field=${field} />`}
+          </section>
           <section>
             <h2>Name and review</h2>
             <div class="fields">
-              <${Field} label="Name of the policy and role" ...${field("name")} />
+              <${Field} label="Name of the ${creates}" ...${field("name")} />
               <${Field} label="Token lifetime" options=${lifetimes} ...${field("ttl")}
                 hint=${picks.some((pick) => pick.info?.approval_rule) && "Allow enough time to wait for an approval."} />
             </div>
@@ -97,7 +106,7 @@ function Flow({ targets, partial, initial, methods }) {
                 ${" "}Fix the problem and submit again to finish.<${WarningLines} texts=${warnings} />
               <//>`}
             <div class="row">
-              <${Button} type="submit" kind="primary large" aria-disabled=${!!submit.busy}>Create policy and role<//>
+              <${Button} type="submit" kind="primary large" aria-disabled=${!!submit.busy}>Create ${creates}<//>
               <a class="button large quiet" href=${href("access")}>Cancel</a>
             </div>
           </footer>
@@ -113,13 +122,20 @@ async function loadChoices(params, signal) {
     linked] = await Promise.all([loadTargets(signal), linkedTarget(Object.fromEntries(params), signal)]);
   if (!linked) return { targets, partial, initial: [] };
   const others = targets.filter((target) => targetID(target) !== targetID(linked));
-  return { targets: [linked, ...others], partial, initial: [pickOf(linked, params.get("allow"))] };
+  return { targets: [linked, ...others], partial, initial: [pickOf(linked)] };
 }
 
-export default function Grant({ params }) {
+function NewCaller({ params }) {
   const methods = usePermitted(["sys/auth", "read"], (signal) => get("sys/auth", {}, signal), [String(params)]);
   const choices = useLoad((signal) => loadChoices(params, signal), [String(params)], { once: true });
   return html`
-    <${Heading} title="Grant access" crumb=${["Access", href("access")]} />
     <${Loaded} from=${methods.busy ? {} : choices}>${(data) => html`<${Flow} ...${data} methods=${methods.data} />`}<//>`;
+}
+
+export default function Grant({ params, session }) {
+  const requestID = params.get("request_id");
+  return html`
+    <${Heading} title="Grant access" crumb=${["Access", href("access")]} />
+    ${requestID ? html`<${GrantDenied} requestID=${requestID} session=${session} />`
+      : html`<${NewCaller} params=${params} />`}`;
 }

@@ -34,9 +34,9 @@ export function permissionsOf({ mount, key, info, issuer, profile }) {
   ];
 }
 
-/** Picks a target, with the permission `wanted` or else its first one. Signing tools also read the public key. */
-export function pickOf(target, wanted) {
-  const ids = permissionsOf(target).map(({ id }) => id), first = ids.includes(wanted) ? wanted : ids[0];
+/** Picks a target, with its first permission. Signing tools also read the public key. */
+export function pickOf(target) {
+  const first = permissionsOf(target)[0].id;
   return { ...target, allowed: first === "sign" ? [first, "read"] : [first] };
 }
 

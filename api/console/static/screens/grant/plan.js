@@ -17,12 +17,15 @@ export function planOf(form, picks) {
       body: { oidc_discovery_url: url, ...ca && { oidc_discovery_ca_pem: ca + "\n" } },
     },
   ];
+  const policy = { type: "policy", label: name, at: kinds.policy.at("", name), body: { policy: policyOf(picks) } };
+  const needsPolicy = !!policy.body.policy || !form.policy;
+  const token_policies = [needsPolicy && name, form.policy].filter(Boolean);
   return [
     ...form.newMethod ? method : [],
-    { type: "policy", label: name, at: kinds.policy.at("", name), body: { policy: policyOf(picks) } },
+    ...needsPolicy ? [policy] : [],
     {
       type: "role", label: mount === "approle" ? name : `${mount}/${name}`, at: path`auth/${segments}/role/${name}`,
-      body: { ...callers[form.caller].role(form), token_policies: [name], token_ttl: form.ttl, token_max_ttl: form.ttl },
+      body: { ...callers[form.caller].role(form), token_policies, token_ttl: form.ttl, token_max_ttl: form.ttl },
     },
   ];
 }
@@ -32,7 +35,7 @@ export const applyFileOf = (plan) => plan.map(({ type, label, body }) => block(t
 export function faultOf(form, picks) {
   if (!isPlainPath(form.mount)) return "choose a login method";
   if (!/^\w([\w.-]*\w)?$/.test(form.name)) return "use only letters, digits, hyphens, underscores, and periods in the name";
-  if (!policyOf(picks)) return "choose at least one key or profile, and a permission for it";
+  if (!policyOf(picks) && !form.policy) return "choose at least one key or profile, and a permission for it";
   return callers[form.caller].fault?.(form);
 }
 

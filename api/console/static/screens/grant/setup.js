@@ -1,4 +1,5 @@
-// The snippets with which a caller logs in after a grant. Each caller ends up with a token in SIGNET_TOKEN.
+// The snippets with which a caller logs in after a grant. Each machine ends up with a token in SIGNET_TOKEN.
+import { redirectURIs } from "./callers.js";
 
 /** @typedef {Record<string, string>} Form */
 /** @typedef {{ head: string, lines: string[], note: string }} Snippet */
@@ -91,9 +92,15 @@ function pod(form) {
 /** @param {Form} form */
 const service = ({ address, mount }) => [
   `export SIGNET_ADDR=${shellWord(address)}`,
-  'SIGNET_TOKEN=$(signet approle login "$(cat role-id)" \\',
-  `  --mount ${shellWord(mount)} --field client_token < secret-id)`,
-  "export SIGNET_TOKEN",
+  ...mount === "approle" ? [] : [`export SIGNET_AUTH_MOUNT=${shellWord(mount)}`],
+  'export SIGNET_ROLE_ID_FILE="$PWD/role-id"',
+  'export SIGNET_SECRET_ID_FILE="$PWD/secret-id"',
+];
+
+/** @param {Form} form */
+const person = ({ address, mount, name }) => [
+  `export SIGNET_ADDR=${shellWord(address)}`,
+  `signet login --method oidc --mount ${shellWord(mount)} --role ${shellWord(name)}`,
 ];
 
 /**
@@ -102,8 +109,20 @@ const service = ({ address, mount }) => [
  */
 export function setupOf(form) {
   if (form.caller === "service") {
-    const note = `First save the two IDs in the files role-id and secret-id. ${tokenNote}`;
-    return [{ head: "Log in from your service", lines: service(form), note }];
+    const note = "Save the two IDs in these files, and run chmod 600 secret-id. With these variables, signet logs " +
+      "in by itself. The IDs keep working after you log out.";
+    return [
+      { head: "Add to your service's environment", lines: service(form), note },
+      { head: "Get a token for other tools", lines: login("approle"), note: tokenNote },
+    ];
+  }
+  if (form.caller === "people") {
+    const note = `On the login page of the console, enter ${form.name} as the role. A login has only the ` +
+      "policies of the role that it names.";
+    return [
+      { head: "Log in from a terminal", lines: person(form), note },
+      { head: "Redirect URIs", lines: redirectURIs(form.mount), note: "Signet's client at the provider needs both." },
+    ];
   }
   if (form.caller === "pod") {
     return [

@@ -14,13 +14,17 @@ const mountsOf = (methods, caller) =>
 
 /** Fills in the defaults around what was typed. `methods` is sys/auth, if the caller may read it. */
 export function withDefaults(typed, methods) {
-  const { caller = "ci", platform = "github", refType = "branch" } = typed, ci = caller === "ci";
+  const { caller = "ci", platform = "github", refType = "branch", allow = "group" } = typed, ci = caller === "ci";
   const usual = ci ? platform : callers[caller].type, mounts = mountsOf(methods, caller);
   const fitting = mounts.find((at) => `${at} ${methods[at + "/"].description}`.toLowerCase().includes(usual));
   return {
     caller, platform, refType, method: !methods ? usual : fitting ?? (ci ? setUp : mounts[0] ?? ""),
     path: platform, url: platforms[platform].url, ca: "", audience: ci ? serverAddress() : "signet",
-    project: "", ref: refType === "tag" ? "v*" : "main", namespace: "", account: "", application: "", name: "", ttl: "10m",
+    project: "", ref: refType === "tag" ? "v*" : "main", namespace: "", account: "", application: "", name: "",
+    ttl: caller === "people" ? "8h" : "10m",
+    allow, values: "", userClaim: "email", policy: "",
+    claim: allow === "group" ? "groups" : "email",
+    scopes: allow === "group" ? "email groups" : "email",
     ...Object.fromEntries(Object.entries(typed).filter(([, value]) => value !== undefined)),
   };
 }
@@ -39,10 +43,14 @@ function Method({ form, field, methods }) {
   return options.length ? html`<${Field} label="Login method" options=${options} ...${field("method")} />` : html`
     <div class="across stack">
       <${Notice} tone="warn">There is no ${callers[form.caller].type} auth method yet. Set one up, and reload this page.<//>
-      <${Command} text="signet auth enable ${callers[form.caller].type}" />
+      <${Command} text=${`signet auth enable ${callers[form.caller].type}` +
+        (form.caller === "people" ? " --listing-visibility unauth" : "")} />
       ${form.caller === "pod" && html`
         <${Command} text=${"signet auth kubernetes config write --kubernetes-host URL " +
           "--kubernetes-ca-file cluster-ca.crt --token-reviewer-jwt-file reviewer.jwt"} />`}
+      ${form.caller === "people" && html`
+        <${Command} text=${"signet auth oidc config write --oidc-discovery-url URL " +
+          "--oidc-client-id ID --oidc-client-secret-file client-secret.txt"} />`}
     </div>`;
 }
 
@@ -81,16 +89,41 @@ function Service({ field, children }) {
     <p class="small muted across">The next page shows the role ID and lets you create a secret ID.</p>`;
 }
 
+function People({ form, field, children }) {
+  const groups = form.allow === "group";
+  const claimHint = form.claim === "email" ? "The provider must also send email_verified. If it doesn't, use sub."
+    : "Choose a claim that people can't change.";
+  return html`
+    ${children}
+    <${Field} label="Allow" options=${[["group", "Members of groups"], ["user", "Individual users"]]}
+      ...${field("allow", "claim", "values", "scopes")} />
+    <${Field} label=${groups ? "Groups" : "Users"} rows="2" ...${field("values")}
+      placeholder=${groups ? "release-managers" : "alice@example.com"} hint="One per line, as the provider sends them." />
+    <${Field} label="Claim to match" hint=${claimHint} ...${field("claim")} />
+    <${Field} label="User claim" hint="It names the person in the audit log." ...${field("userClaim")} />
+    <${Field} label="Scopes" hint="They make the provider send these claims." ...${field("scopes")}
+      required=${false} />`;
+}
+
+/** Offers a policy that exists already, such as one of the standard roles. */
+export function ExistingPolicy({ field }) {
+  const at = "sys/policies/acl", { data, busy } = usePermitted([at + "/", "list"], (signal) => list(at, {}, signal));
+  const names = data?.keys.filter((name) => name !== "root" && name !== "default") ?? [];
+  return html`
+    <${Field} label="Existing policy" options=${data || busy ? [["", "None"], ...names] : undefined}
+      ...${field("policy")} required=${false} hint="Grant it instead of the keys and profiles above, or with them." />`;
+}
+
 export const CallerFields = (props) => html`
   <div class="choices" role="radiogroup" aria-label="Kind of caller">
     ${Object.entries(callers).map(([id, { label, about }]) => html`
       <label>
         <b>${label}</b>
         <input type="radio" name="caller" aria-label=${label} checked=${props.form.caller === id}
-          onChange=${() => props.field("caller", "method", "audience").onChange(id)} />
+          onChange=${() => props.field("caller", "method", "audience", "policy").onChange(id)} />
         <small>${about}</small>
       </label>`)}
   </div>
   <div class="fields">
-    <${{ ci: Job, pod: Pod, service: Service }[props.form.caller]} ...${props}><${Method} ...${props} /><//>
+    <${{ ci: Job, pod: Pod, service: Service, people: People }[props.form.caller]} ...${props}><${Method} ...${props} /><//>
   </div>`;
