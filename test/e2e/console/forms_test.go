@@ -237,7 +237,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	save()
 	n.Must("jwt/sign/acme/access", object{"sub": "shop"}) // a key that only encrypts JWTs is in use too
 	p.visit("#/keys")
-	p.Await("jwe RSA 2048 Not quantum-safe < 1 day None Manual 1", "Unused 2")
+	p.Await("jwe RSA 2048 < 1 day None Manual 1", "Unused 2")
 	p.visit("#/issuers?key=release")
 	p.Click("Edit")
 	p.Click("More settings")

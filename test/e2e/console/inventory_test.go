@@ -81,6 +81,14 @@ func TestTabsShowNoCountsOfAnotherMount(t *testing.T) {
 	p.Await("All 1")
 	p.lacks("Unused 3")
 
+	// A phone shows the filters on request.
+	const mountFilterShows = `document.querySelector("select[aria-label=Mount]").checkVisibility()`
+	p.Resize(360, 740)
+	p.Until("!" + mountFilterShows)
+	p.Click("Filters (1)")
+	p.Until(mountFilterShows)
+	p.Resize(1600, 1000)
+
 	p.Click("Deleted")
 	p.Await("Deleted from team")
 	p.Fill("Mount", "transit")

@@ -73,6 +73,7 @@ function Pages({ offset, matching, filters }) {
 export function Inventory({ mount, filters }) {
   const [format, setFormat] = useState("");
   const [round, setRound] = useState(0);
+  const [unfolded, setUnfolded] = useState(false);
   const view = views.has(filters.show) ? filters.show : "";
   const days = periods.includes(+filters.days) ? +filters.days : defaultDays;
   const offset = Math.max(0, parseInt(filters.offset) || 0);
@@ -118,6 +119,7 @@ export function Inventory({ mount, filters }) {
   /** @type {Fields[] | undefined} */
   const rows = data?.keys;
   const suspendedAt = new Set(rows?.filter((key) => key.state === "suspended").map((key) => key.mount));
+  const activeFilters = [filters.mount, owner, tag, days !== defaultDays].filter(Boolean).length;
   const filtered = view || owner || tag || selection.find || offset;
 
   return html`
@@ -130,10 +132,13 @@ export function Inventory({ mount, filters }) {
         <div class="row toolbar">${mountFilter}<span class="muted">Deleted from <${Text} value=${mount} /></span></div>
         <${Deleted} at=${path`${mount.split("/")}/keys`} kind="key" mount=${mount} />
       </div>` : html`
-      <div class="stack">
+      <div class="stack key-inventory ${unfolded ? "" : "folded"}">
         <div class="row toolbar">
           <${Find} screen="keys" label="Find a key" field="key" filters=${{ ...filters, offset: "" }}
             listing=${{ data: rows }} />
+          <${Button} kind="narrow-only" aria-expanded=${unfolded} onClick=${() => setUnfolded(!unfolded)}>
+            Filters${activeFilters > 0 && ` (${activeFilters})`}
+          <//>
           ${mountFilter}
           <${Filter} label="Owner" name="owner" values=${totals.owners} filters=${filters} />
           <${Filter} label="Tag" name="tag" values=${totals.tags} filters=${filters} />

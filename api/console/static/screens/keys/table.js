@@ -34,9 +34,7 @@ export const basicColumns = [
     title: "Type",
     sort: "type",
     look: "nowrap",
-    cell: (key) => html`
-      ${key.algorithm ?? typeName(key)}
-      ${"quantum_safe" in key && html`<small>${key.quantum_safe ? "Quantum-safe" : "Not quantum-safe"}</small>`}`,
+    cell: (key) => key.algorithm ?? typeName(key),
   },
   {
     title: "Owner",
