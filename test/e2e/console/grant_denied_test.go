@@ -96,9 +96,9 @@ func TestGrantAccessWhenARuleIsNotEnough(t *testing.T) {
 	wantStatus(t, n.Get("transit/keys/cards", guarded), http.StatusOK)
 	wantStatus(t, n.Get("transit/keys/other", guarded), http.StatusForbidden)
 
-	// This route checks the policies before the name, so any text reaches the audit record.
-	for _, name := range []string{"%2A", "+", "a%22%7B%7Dpath%22b", strings.Repeat("x", 600)} {
-		p.openDenial(t, n.Get("sys/policies/acl/"+name, guarded))
+	// The records of these requests have a redacted and a shortened path. TestDraftedRules covers special characters.
+	for _, name := range []string{strings.Repeat("ab", 48), strings.Repeat("long/", 110) + "x"} {
+		p.openDenial(t, n.Post("sys/leases/revoke-prefix/"+name, guarded, nil))
 		p.Await("No rule was drafted")
 		p.lacks("Missing rule", "Draft of")
 	}

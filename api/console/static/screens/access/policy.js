@@ -133,7 +133,8 @@ export function Policy({ name, marks = [], check, rule, propose, drafts, onSaved
             onClick=${() => (setDraft({ ...draft, tried: draft.text }), trial.reload())}>
             Try the draft
           <//>
-          <${Action} kind=${passed ? "primary" : ""} lacks=${lacks} onClick=${() => setState({ saving: true })}>Save…<//>
+          <${Action} kind=${passed ? "primary" : ""} lacks=${lacks}
+            onClick=${() => setState({ saving: true })}>Save…<//>
           <${Button} onClick=${() => (setDraft(), stored.reload(), refocus())}>Discard<//>
         </div>
         ${saving && html`<${Save} name=${name} draft=${draft} onDone=${onDone} onClose=${() => setState({})} />`}` : html`

@@ -80,7 +80,7 @@ export function ServiceToken({ params, session, onChange }) {
               ["Application", t.application && link(t.application, { application: t.application })],
               ["Created", time(t.issue_time)], ["Created by", code(t.path)], ["Expires", time(expiryOf(t))],
               ["Own expiry", t.effective_expire_time && time(t.expire_time)],
-              ["Parent's limit", time(t.parent_max_expire_time)],
+              ["Parent expires by", time(t.parent_max_expire_time)],
               ["Uses left", t.num_uses > 0 && String(t.num_uses)],
               ["Bound to", t.bound_cidrs?.join(", ")], ...pairs(t.meta),
             ]} />

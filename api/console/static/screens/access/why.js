@@ -82,7 +82,8 @@ export function Request({ record, nodes, incomplete, next }) {
       ["Token", accessor && link(callerOf(record), { accessor })], [
         "Application", application && link(application, { application }),
       ],
-      ["Role", record.fields?.role ?? record.fields?.caller_role], ["Cause", record.fields?.cause ?? record.fields?.reason],
+      ["Role", record.fields?.role ?? record.fields?.caller_role],
+      ["Cause", record.fields?.cause ?? record.fields?.reason],
       ["Detail", record.fields?.detail],
       ["Audit", link("The whole record", { request_id }, "audit")],
     ]} />`;

@@ -145,8 +145,8 @@ function Review({ record, check: { body, result }, editable, onSaved, onSudo, ch
           <${ExplicitDeny} deciding=${deciding} onException=${canMakeException && (() => setException(true))} />`}
         ${denied && !missing && html`
           <${Notice} tone="warn">
-            No rule was drafted, because this path is too long or has characters that are special in a policy.
-            ${" "}The caller chose the path, and may be trying to get more access than it shows.
+            No rule was drafted, because a policy can't safely name this path. It has special characters, or the record
+            ${" "}has only a part of it.
           <//>`}
         ${rule && html`<${Proposal} rule=${rule} deciding=${deciding} />`}
         ${children}

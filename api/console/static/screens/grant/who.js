@@ -98,7 +98,8 @@ function People({ form, field, children }) {
     <${Field} label="Allow" options=${[["group", "Members of groups"], ["user", "Individual users"]]}
       ...${field("allow", "claim", "values", "scopes")} />
     <${Field} label=${groups ? "Groups" : "Users"} rows="2" ...${field("values")}
-      placeholder=${groups ? "release-managers" : "alice@example.com"} hint="One per line, as the provider sends them." />
+      placeholder=${groups ? "release-managers" : "alice@example.com"}
+      hint="One per line, as the provider sends them." />
     <${Field} label="Claim to match" hint=${claimHint} ...${field("claim")} />
     <${Field} label="User claim" hint="It names the person in the audit log." ...${field("userClaim")} />
     <${Field} label="Scopes" hint="They make the provider send these claims." ...${field("scopes")}
@@ -114,6 +115,8 @@ export function ExistingPolicy({ field }) {
       ...${field("policy")} required=${false} hint="Grant it instead of the keys and profiles above, or with them." />`;
 }
 
+const fieldsOf = { ci: Job, pod: Pod, service: Service, people: People };
+
 export const CallerFields = (props) => html`
   <div class="choices" role="radiogroup" aria-label="Kind of caller">
     ${Object.entries(callers).map(([id, { label, about }]) => html`
@@ -125,5 +128,5 @@ export const CallerFields = (props) => html`
       </label>`)}
   </div>
   <div class="fields">
-    <${{ ci: Job, pod: Pod, service: Service, people: People }[props.form.caller]} ...${props}><${Method} ...${props} /><//>
+    <${fieldsOf[props.form.caller]} ...${props}><${Method} ...${props} /><//>
   </div>`;
