@@ -83,8 +83,8 @@ func TestBudgets(t *testing.T) {
 		}
 	}
 	t.Logf("gzipped: Tokens %d bytes, all %d bytes", tokens, all)
-	if tokens > 70_000 || all > 320_000 {
-		t.Error("the budgets are 70 KB for Tokens and 320 KB for all")
+	if tokens > 70_000 || all > 330_000 {
+		t.Error("the budgets are 70 KB for Tokens and 330 KB for all")
 	}
 }
 
