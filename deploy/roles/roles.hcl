@@ -17,7 +17,7 @@ policy "admin" {
     path "auth/*"     { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
     path "identity/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
 
-    # JWT issuers, without issuing or verifying tokens.
+    # JWT issuers, without issuing tokens. jwt/status tells an investigator whether this cluster issued a token.
     path "jwt/*"            { capabilities = ["deny"] }
     path "jwt/issuers/*"    { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
     path "jwt/foreign/*"    { capabilities = ["create", "read", "update", "delete", "list"] }
@@ -43,6 +43,7 @@ policy "admin" {
     path "${mount}/decrypt/*"                  { capabilities = ["deny"] }
     path "${mount}/rewrap/*"                   { capabilities = ["deny"] }
     path "${mount}/datakey/*"                  { capabilities = ["deny"] }
+    path "${mount}/backup/*"                   { capabilities = ["deny"] }
     %{ endfor }
   EOT
 }
@@ -71,10 +72,10 @@ policy "auditor" {
     path "sys/capabilities-accessor"  { capabilities = ["update"] }
     path "sys/approvals"              { capabilities = ["read", "list"] }
     path "sys/quotas/*"               { capabilities = ["read", "list", "sudo"] }
+    path "sys/wrapping/owners"        { capabilities = ["read", "sudo"] }
     path "sys/auth"                   { capabilities = ["read"] }
     path "sys/auth/*"                 { capabilities = ["read", "sudo"] }
     path "identity/applications/*"    { capabilities = ["read", "list"] }
-    path "auth/*"                     { capabilities = ["deny"] }
     path "auth/token/accessors"       { capabilities = ["list", "sudo"] }
     path "auth/token/lookup-accessor" { capabilities = ["update"] }
     path "auth/token/roles/*"         { capabilities = ["read", "list"] }
@@ -110,6 +111,8 @@ policy "auditor" {
     path "auth/${mount}/crls/*"                { capabilities = ["read", "list"] }
     path "auth/${mount}/role/*"                { capabilities = ["read", "list"] }
     path "auth/${mount}/role/+/role-id"        { capabilities = ["deny"] }
+
+    path "auth/${mount}/role/+/secret-id-accessor/lookup" { capabilities = ["update"] }
     %{ endfor }
   EOT
 }
