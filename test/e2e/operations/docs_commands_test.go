@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 )
@@ -21,6 +22,8 @@ import (
 // starts its own server. A line ending in "# refused" must fail, and one ending in "# exits with N"
 // must have that exit code. HTML comments that begin with "test:" hold extra steps that a reader
 // would do by hand, and those that begin with "needs:" list the programs that the page requires.
+//
+// Unless a page is in rootPages, its reader is an administrator with a stored login, and with a list in SIGNET_ADDR.
 func TestDocumentedCommandsRun(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("../../../docs/*.md")
@@ -40,7 +43,7 @@ func TestDocumentedCommandsRun(t *testing.T) {
 				for _, needs := range neededPrograms.FindAllSubmatch(text, -1) {
 					apitest.Needs(t, strings.Fields(string(needs[1]))...)
 				}
-				runPage(t, script)
+				runPage(t, filepath.Base(page), script)
 			})
 		}
 	}
@@ -49,11 +52,27 @@ func TestDocumentedCommandsRun(t *testing.T) {
 	}
 }
 
+// rootPages are the pages whose commands run with a root token, each with its reason. A page that starts its own server
+// for the shares isn't among them, and calls become_admin.
+var rootPages = map[string]string{
+	"README.md":                "it is the tutorial for a development node",
+	"getting-started.md":       "it is the tutorial in which the reader initializes a first node",
+	"shares-and-root-token.md": "it generates and revokes root tokens",
+	"api.md":                   referenceExamples,
+	"jwt-reference.md":         referenceExamples,
+	"keys.md":                  referenceExamples,
+	"oauth-reference.md":       referenceExamples,
+	"vault-compatibility.md":   referenceExamples,
+}
+
+const referenceExamples = "it is a reference, with separate examples for a development node instead of steps"
+
 var (
 	commandBlock    = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
 	neededPrograms  = regexp.MustCompile(`<!-- needs: (.*) -->`)
 	developmentNode = regexp.MustCompile(`(?m)^(signet server --dev .*) &$`)
 	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
+	refusedAs       = regexp.MustCompile(`(?m)^refused( +SIGNET_TOKEN=)`)
 	exitCodeLine    = regexp.MustCompile(`(?m)^(.*\S)\s+# exits with (\d).*$`)
 )
 
@@ -73,23 +92,41 @@ func commandsOf(text string) string {
 		script.WriteString(block[1] + block[2])
 	}
 	checked := exitCodeLine.ReplaceAllString(script.String(), "code=0; $1 || code=$$?; test $$code = $2")
-	return refusedLine.ReplaceAllString(checked, "refused $1")
+	checked = refusedLine.ReplaceAllString(checked, "refused $1")
+	return refusedAs.ReplaceAllString(checked, "refused env$1")
 }
 
 const pageHead = `set -euo pipefail
 trap 'for job in $(jobs -p); do kill "$job"; done; wait' EXIT
 refused() { if "$@"; then echo "this was not refused: $*"; exit 1; elif [ $? = 127 ]; then echo "this did not run: $*"; exit 1; fi; }
 
+# become_admin replaces the root token that a page has stored with an administrator's login.
+become_admin() {
+` + administrator.LogInScript + `} > /dev/null
+
+# become_auditor makes the rest of the page run with the auditor's role.
+become_auditor() {
+	SIGNET_TOKEN=$(signet token create --policy auditor --ttl 1h --field client_token)
+	export SIGNET_TOKEN
+}
+
+# token_for PATH... prints a token that has update on the paths, for a hidden step that uses a key.
+token_for() {
+	printf 'path "%s" { capabilities = ["update"] }\n' "$@" | signet policy write hidden-step - > /dev/null
+	signet token create --policy hidden-step --ttl 1h --field client_token
+}
+
 # become_job POLICIES makes the rest of the page run as a CI job that has a JWT and no Signet token.
 become_job() {
-	signet issuer create ci --issuer "$SIGNET_ADDR/issuers/ci"
+	signet issuer create ci --issuer "${SIGNET_ADDR%%,*}/issuers/ci"
 	signet profile write ci job --audience signet --ttl 15m
-	signet jwt sign ci job --sub acme/shop --claim run=run-4711 > "$HOME/job.jwt"
+	SIGNET_TOKEN=$(token_for jwt/sign/ci/job) signet jwt sign ci job --sub acme/shop --claim run=run-4711 > "$HOME/job.jwt"
 	signet auth enable jwt
-	signet auth jwt config write --oidc-discovery-url "$SIGNET_ADDR/issuers/ci"
+	signet auth jwt config write --oidc-discovery-url "${SIGNET_ADDR%%,*}/issuers/ci"
 	signet auth jwt role write job --bound-audience signet --bound-subject acme/shop --user-claim sub \
 		--claim-mapping run=run --policy "$1" --token-type batch
-	admin_token=$SIGNET_TOKEN
+	admin_token=$(cat "$HOME/.signet-token")
+	signet logout --no-revoke
 	export SIGNET_TOKEN= SIGNET_ROLE=job SIGNET_JWT_FILE=$HOME/job.jwt
 } > /dev/null
 as_admin() { SIGNET_TOKEN=$admin_token SIGNET_ROLE= SIGNET_JWT_FILE= "$@"; }
@@ -101,8 +138,8 @@ job_signed() {
 }
 `
 
-// runPage runs a script, and returns its output.
-func runPage(t *testing.T, script string) string {
+// runPage runs the script of the page with the given file name, and returns its output.
+func runPage(t *testing.T, page, script string) string {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o755); err != nil {
 		t.Fatal(err)
@@ -117,7 +154,12 @@ func runPage(t *testing.T, script string) string {
 	if strings.Contains(script, "gpg ") {
 		env = append(env, "GNUPGHOME="+gpgHome(t))
 	}
+	_, usesRoot := rootPages[page]
 	if strings.Contains(script, "signet server") {
+		if !usesRoot && !strings.Contains(script, "become_admin") {
+			t.Fatal("the page starts its own server, so it must call become_admin, or be in rootPages")
+		}
+		env = append(env, "ROLES="+administrator.RolesFile(t))
 		address := daemon.AddressForTest(t)
 		env = append(env, "SIGNET_ADDR=https://"+address) // override the default address
 		script = strings.ReplaceAll(script, "127.0.0.1:8200", address)
@@ -127,8 +169,13 @@ func runPage(t *testing.T, script string) string {
 		if strings.Contains(script, "--import") || strings.Contains(script, "key import") {
 			n.WrappingKey(t)
 		}
-		env = append(env, "SIGNET_ADDR="+n.URL(), "SIGNET_TOKEN="+n.Root())
-		script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())
+		if usesRoot {
+			env = append(env, "SIGNET_ADDR="+n.URL(), "SIGNET_TOKEN="+n.Root())
+			script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())
+		} else {
+			administrator.LogIn(t, administrator.Server{Address: n.URL(), Root: n.Root()}, dir)
+			env = append(env, "SIGNET_ADDR="+n.URL()+","+n.URL())
+		}
 		script = strings.ReplaceAll(script, "http://127.0.0.1:8200", n.URL())
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a guide may compile its example on a busy machine

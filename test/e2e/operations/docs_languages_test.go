@@ -47,7 +47,7 @@ func TestCurlAndJavaGuide(t *testing.T) {
 }
 
 // guide is a page of the manual for another language, and the directory in which its reader works.
-type guide struct{ page, dir, rejections string }
+type guide struct{ name, page, dir, rejections string }
 
 // newGuide skips the test unless the command that it needs succeeds.
 func newGuide(t *testing.T, page string, needs ...string) guide {
@@ -56,6 +56,7 @@ func newGuide(t *testing.T, page string, needs ...string) guide {
 		t.Skipf("%q: %v", needs, err)
 	}
 	return guide{
+		name:       page,
 		page:       withExampleSetup(t, string(fixture.ReadFile(t, "../../../docs/"+page))),
 		dir:        t.TempDir(),
 		rejections: string(fixture.ReadFile(t, "testdata/languages/rejections.sh")),
@@ -90,7 +91,7 @@ func (g guide) follow(t *testing.T, before, after string) {
 	script := before + fmt.Sprintf("cd %q\n", g.dir) + commandsOf(strings.ReplaceAll(g.page, "```bash", "```sh")) + after
 	_, port, _ := net.SplitHostPort(daemon.AddressForTest(t))
 	script = regexp.MustCompile(`\b8080\b`).ReplaceAllString(script, port)
-	printed := strings.Split(runPage(t, script), "\n")
+	printed := strings.Split(runPage(t, g.name, script), "\n")
 	for line := range strings.Lines(strings.Join(g.blocks("text"), "")) {
 		if !slices.Contains(printed, strings.TrimSpace(line)) {
 			t.Errorf("the commands didn't print %q", line)
