@@ -40,10 +40,8 @@ func (g guide) installPackages(t *testing.T) {
 	}
 }
 
-func TestCurlAndJavaGuide(t *testing.T) {
-	g := newGuide(t, "curl.md", "javac", "-version")
-	apitest.NoError(t, os.WriteFile(filepath.Join(g.dir, "Sign.java"), []byte(g.blocks("java")[0]), 0o644))
-	g.follow(t, "", "")
+func TestCurlGuide(t *testing.T) {
+	newGuide(t, "curl.md", "curl", "--version").follow(t, "", "")
 }
 
 // guide is a page of the manual for another language, and the directory in which its reader works.

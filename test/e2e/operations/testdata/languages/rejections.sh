@@ -7,8 +7,9 @@ expect() {
 	status=$(curl -sS -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $3" http://127.0.0.1:8080/orders)
 	[[ -n $3 && $status == "$1" ]] || { echo "$2 got $status, want $1" && exit 1; }
 }
-issue() { signet jwt sign "$@" --sub user:1 --scope orders:read; }
-log_in() { signet grant create acme access --sub user:1 --scope orders:read --field token --client-id "$@"; }
+token=$(token_for 'jwt/sign/*' jwt/grant/acme/access)
+issue() { SIGNET_TOKEN=$token signet jwt sign "$@" --sub user:1 --scope orders:read; }
+log_in() { SIGNET_TOKEN=$token signet grant create acme access --sub user:1 --scope orders:read --field token --client-id "$@"; }
 
 signet profile write acme typed --audience api://orders --scope orders:read --typ JWT
 signet profile write acme stock --audience api://stock --scope orders:read
@@ -19,7 +20,7 @@ public=(--profile access --redirect-uri https://shop.example/cb --auth-method no
 signet client write acme bound "${public[@]}" --dpop
 signet client write acme unbound "${public[@]}" --allow-unbound-tokens
 
-valid=$(issue acme access) unscoped=$(signet jwt sign acme access --sub user:1)
+valid=$(issue acme access) unscoped=$(SIGNET_TOKEN=$token signet jwt sign acme access --sub user:1)
 expect 200 'a valid token' "$valid"
 expect 401 'a wrong typ' "$(issue acme typed)"
 expect 401 'a wrong audience' "$(issue acme stock)"
