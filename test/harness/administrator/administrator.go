@@ -36,7 +36,6 @@ signet login --method approle --mount people \
 // Server says how the CLI reaches a server, and has its root token.
 type Server struct {
 	Address string // as in SIGNET_ADDR
-	CAFile  string // empty without TLS
 	Root    string
 }
 
@@ -78,7 +77,9 @@ func LogIn(t testing.TB, server Server, home string) *Login {
 
 // checkNothingWasDenied finds the steps that a guide expects to fail, but that failed only for lack of permission.
 func (l *Login) checkNothingWasDenied() {
-	denied := l.run(l.server.Root, "signet audit search --code permission_denied --accessor="+l.accessor)
+	// The search exits with 5 if the test has killed a node.
+	search := "signet audit search --code permission_denied --accessor=" + l.accessor + " || test $? = 5"
+	denied := l.run(l.server.Root, search)
 	if strings.Contains(denied, "permission_denied") {
 		l.t.Errorf("the administrator was denied these requests; run them with the guide's policy:\n%s", denied)
 	}
@@ -132,7 +133,6 @@ func (l *Login) run(token, script string) string {
 		"HOME=" + l.home,
 		"ROLES=" + RolesFile(l.t),
 		"SIGNET_ADDR=" + l.server.Address,
-		"SIGNET_CACERT=" + l.server.CAFile,
 		"SIGNET_TOKEN=" + token,
 	}
 
