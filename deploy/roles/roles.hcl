@@ -88,6 +88,7 @@ policy "auditor" {
     # The cluster. The auditor can list backups, but can't download them.
     path "sys/mounts"                       { capabilities = ["read"] }
     path "sys/mounts/*"                     { capabilities = ["read"] }
+    path "sys/checklist"                    { capabilities = ["read"] }
     path "sys/deleted-mounts"               { capabilities = ["read", "list"] }
     path "sys/devices"                      { capabilities = ["read"] }
     path "sys/ha-status"                    { capabilities = ["read"] }

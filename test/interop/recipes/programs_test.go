@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
@@ -110,7 +111,13 @@ func TestVaultCommand(t *testing.T) {
 			if name == "restore" || name == "move" {
 				env = append(env, "SOURCE_ADDR="+startVault(t).URL)
 			}
-			start(t).script("vault-"+name, env...)
+
+			s := start(t)
+			if name == "move" && serverKind() == "signet" {
+				admin := administrator.LogIn(t, administrator.Server{Address: s.URL, Root: s.Token}, t.TempDir())
+				env = append(env, "ADMIN_TOKEN="+admin.Token)
+			}
+			s.script("vault-"+name, env...)
 		})
 	}
 }

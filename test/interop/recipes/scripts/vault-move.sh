@@ -32,7 +32,7 @@ printf 'shop %s\nshop %s\njob %s' "$lasting" "$destroyed" "$limited" >secret-ids
 
 # shellcheck disable=SC2016 # the backticks are Markdown's
 sed -n '/^```bash$/,/^```$/{/^```/!p;}' "$recipes/../../../../docs/coming-from-vault.md" >move.sh
-export OLD_ADDR=$SOURCE_ADDR OLD_TOKEN=$VAULT_TOKEN NEW_ADDR=$VAULT_ADDR NEW_TOKEN=$VAULT_TOKEN
+export OLD_ADDR=$SOURCE_ADDR OLD_TOKEN=$VAULT_TOKEN NEW_ADDR=$VAULT_ADDR NEW_TOKEN=${ADMIN_TOKEN:-$VAULT_TOKEN}
 move() { env "$@" bash move.sh </dev/null; }
 untouched() { prints '[false,false,2592000]' json '.data | [.exportable, .allow_plaintext_backup, .auto_rotate_period]' old read payments/keys/cards; }
 payments=(MOUNT=payments AUTH=ci POLICIES='checkout refunds')
