@@ -71,6 +71,9 @@ func rolesOf(t *testing.T, r *rest.Route, method string) []string {
 	return []string{"admin"}
 }
 
+// coveredMounts has a mount of each depth that the roles cover.
+var coveredMounts = []string{"team", "team/keys-eu", "team/eu/prod"}
+
 // roleRequest is a method of a route to which policies apply.
 type roleRequest struct {
 	route  *rest.Route
@@ -109,15 +112,15 @@ func (r roleRequest) allowedBy(acl *policy.ACL, path string) bool {
 	return acl.Allow(path, policy.Update) || acl.Allow(path, policy.Create)
 }
 
-// paths returns the request's path on mounts of each depth that the roles cover, with name for the object's name.
-func (r roleRequest) paths(name string) (paths []string) {
+// paths returns the request's path on each of the mounts, with name for the object's name.
+func (r roleRequest) paths(name string, mounts []string) (paths []string) {
 	pattern := strings.TrimSuffix(r.route.Path, r.route.PolicyOmits)
 	for _, variable := range []string{"{name}", "{issuer}", "{role}"} {
 		pattern = strings.ReplaceAll(pattern, variable, name)
 	}
 	pattern = strings.ReplaceAll(pattern, "{kind}", "public-key")
 
-	for _, mount := range []string{"team", "team/keys-eu", "team/eu/prod"} {
+	for _, mount := range mounts {
 		path := strings.Replace(pattern, "{mount}", mount, 1)
 		if parts := strings.SplitN(path, "/", 3); parts[0] == "auth" && parts[1] != "token" {
 			path = "auth/" + mount + "/" + parts[2]
@@ -161,9 +164,9 @@ func TestStandardRolesAllowExactlyTheirRoutes(t *testing.T) {
 		acl := compilePolicy(t, role, text)
 		for _, r := range roleRequests(t) {
 			want := slices.Contains(rolesOf(t, r.route, r.method), role)
-			for _, path := range r.paths("orders") {
+			for _, path := range r.paths("orders", coveredMounts) {
 				if got := r.allowedBy(acl, path); got != want {
-					t.Errorf("%s: %s %s (%s): allowed is %t, want %t", role, r.method, path, r.route.Operation, got, want)
+					t.Errorf("%s: %s %s: allowed is %t, want %t", role, r.method, path, got, want)
 				}
 			}
 		}
@@ -180,8 +183,13 @@ func TestObjectNamesDoNotWidenStandardRoles(t *testing.T) {
 			if slices.Contains(rolesOf(t, r.route, r.method), role) {
 				continue
 			}
+
+			mounts := append([]string{"a/b/c/d"}, coveredMounts...)
+			if strings.HasPrefix(r.route.Path, "auth/") {
+				mounts = append(mounts, "a/b/keys/d") // only an auth method's path can have such a part
+			}
 			for _, name := range names {
-				for _, path := range r.paths(name) {
+				for _, path := range r.paths(name, mounts) {
 					if r.allowedBy(acl, path) {
 						t.Errorf("%s: %s %s is allowed", role, r.method, path)
 					}

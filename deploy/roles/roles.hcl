@@ -5,7 +5,8 @@
 # restrict an administrator.
 #
 # A "+" matches one part of a path, so the loops cover mounts with up to three parts, such as "team/eu/prod". If you
-# have deeper mounts, add "+/+/+/+" to each loop.
+# have deeper mounts, add "+/+/+/+" to each loop. The administrator also needs a rule of your own for a mount whose
+# second or third part begins with "wrapping_key".
 
 policy "admin" {
   policy = <<-EOT
@@ -76,6 +77,7 @@ policy "auditor" {
     path "sys/auth"                   { capabilities = ["read"] }
     path "sys/auth/*"                 { capabilities = ["read", "sudo"] }
     path "identity/applications/*"    { capabilities = ["read", "list"] }
+    path "auth/*"                     { capabilities = ["deny"] }
     path "auth/token/accessors"       { capabilities = ["list", "sudo"] }
     path "auth/token/lookup-accessor" { capabilities = ["update"] }
     path "auth/token/roles/*"         { capabilities = ["read", "list"] }
@@ -108,9 +110,11 @@ policy "auditor" {
     path "${mount}/export/public-key/*"        { capabilities = ["read"] }
     path "${mount}/export/certificate-chain/*" { capabilities = ["read"] }
     path "auth/${mount}/config"                { capabilities = ["read"] }
-    path "auth/${mount}/certs/*"               { capabilities = ["read", "list"] }
-    path "auth/${mount}/crls/*"                { capabilities = ["read", "list"] }
-    path "auth/${mount}/role/*"                { capabilities = ["read", "list"] }
+    path "auth/${mount}/certs/+"               { capabilities = ["read", "list"] }
+    path "auth/${mount}/crls/+"                { capabilities = ["read", "list"] }
+    path "auth/${mount}/role/+"                { capabilities = ["read", "list"] }
+    path "auth/${mount}/role/+/+"              { capabilities = ["read"] }
+    path "auth/${mount}/role/+/secret-id/"     { capabilities = ["list"] }
     path "auth/${mount}/role/+/role-id"        { capabilities = ["deny"] }
 
     path "auth/${mount}/role/+/secret-id-accessor/lookup" { capabilities = ["update"] }

@@ -85,7 +85,7 @@ func (l *Login) checkNothingWasDenied() {
 	}
 }
 
-// checkServicesSurviveLogout logs out. Only a token for trying a step, which expires soon anyway, may go with the login.
+// checkServicesSurviveLogout logs out. Only short-lived tokens for trying a step may go with the login.
 func (l *Login) checkServicesSurviveLogout() {
 	before := l.tokens()
 	isOwn := func(token wire.TokenData) bool { return token.Accessor == l.accessor }
