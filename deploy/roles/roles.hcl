@@ -5,7 +5,8 @@
 # restrict an administrator.
 #
 # A "+" matches one part of a path, so the loops cover mounts with up to three parts, such as "team/eu/prod". If you
-# have deeper mounts, add "+/+/+/+" to each loop.
+# have deeper mounts, add "+/+/+/+" to each loop. The administrator also needs a rule of your own for a mount whose
+# second or third part begins with "wrapping_key".
 
 policy "admin" {
   policy = <<-EOT
@@ -17,7 +18,7 @@ policy "admin" {
     path "auth/*"     { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
     path "identity/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
 
-    # JWT issuers, without issuing or verifying tokens.
+    # JWT issuers, without issuing tokens. jwt/status tells an investigator whether this cluster issued a token.
     path "jwt/*"            { capabilities = ["deny"] }
     path "jwt/issuers/*"    { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
     path "jwt/foreign/*"    { capabilities = ["create", "read", "update", "delete", "list"] }
@@ -43,6 +44,7 @@ policy "admin" {
     path "${mount}/decrypt/*"                  { capabilities = ["deny"] }
     path "${mount}/rewrap/*"                   { capabilities = ["deny"] }
     path "${mount}/datakey/*"                  { capabilities = ["deny"] }
+    path "${mount}/backup/*"                   { capabilities = ["deny"] }
     %{ endfor }
   EOT
 }
@@ -71,6 +73,7 @@ policy "auditor" {
     path "sys/capabilities-accessor"  { capabilities = ["update"] }
     path "sys/approvals"              { capabilities = ["read", "list"] }
     path "sys/quotas/*"               { capabilities = ["read", "list", "sudo"] }
+    path "sys/wrapping/owners"        { capabilities = ["read", "sudo"] }
     path "sys/auth"                   { capabilities = ["read"] }
     path "sys/auth/*"                 { capabilities = ["read", "sudo"] }
     path "identity/applications/*"    { capabilities = ["read", "list"] }
@@ -87,6 +90,7 @@ policy "auditor" {
     # The cluster. The auditor can list backups, but can't download them.
     path "sys/mounts"                       { capabilities = ["read"] }
     path "sys/mounts/*"                     { capabilities = ["read"] }
+    path "sys/checklist"                    { capabilities = ["read"] }
     path "sys/deleted-mounts"               { capabilities = ["read", "list"] }
     path "sys/devices"                      { capabilities = ["read"] }
     path "sys/ha-status"                    { capabilities = ["read"] }
@@ -106,10 +110,14 @@ policy "auditor" {
     path "${mount}/export/public-key/*"        { capabilities = ["read"] }
     path "${mount}/export/certificate-chain/*" { capabilities = ["read"] }
     path "auth/${mount}/config"                { capabilities = ["read"] }
-    path "auth/${mount}/certs/*"               { capabilities = ["read", "list"] }
-    path "auth/${mount}/crls/*"                { capabilities = ["read", "list"] }
-    path "auth/${mount}/role/*"                { capabilities = ["read", "list"] }
+    path "auth/${mount}/certs/+"               { capabilities = ["read", "list"] }
+    path "auth/${mount}/crls/+"                { capabilities = ["read", "list"] }
+    path "auth/${mount}/role/+"                { capabilities = ["read", "list"] }
+    path "auth/${mount}/role/+/+"              { capabilities = ["read"] }
+    path "auth/${mount}/role/+/secret-id/"     { capabilities = ["list"] }
     path "auth/${mount}/role/+/role-id"        { capabilities = ["deny"] }
+
+    path "auth/${mount}/role/+/secret-id-accessor/lookup" { capabilities = ["update"] }
     %{ endfor }
   EOT
 }

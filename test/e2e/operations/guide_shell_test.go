@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/fixture"
@@ -34,12 +35,13 @@ func newGuideShell(t *testing.T, g guide, node *apitest.Node) guideShell {
 	bin := t.TempDir()
 	apitest.NoError(t, os.Symlink(apitest.Binary(t), filepath.Join(bin, "signet")))
 	apitest.NoError(t, os.Symlink("/usr/bin/python3", filepath.Join(bin, "python3")))
+	admin := administrator.LogIn(t, administrator.Server{Address: node.URL(), Root: node.Root()}, t.TempDir())
 
 	return guideShell{t: t, dir: g.dir, env: []string{
 		"PATH=" + bin + ":" + os.Getenv("PATH"),
 		"HOME=" + g.dir,
 		"SIGNET_ADDR=" + node.URL(),
-		"SIGNET_TOKEN=" + node.Root(),
+		"SIGNET_TOKEN=" + admin.Token,
 	}}
 }
 

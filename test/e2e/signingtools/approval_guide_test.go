@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
 	"github.com/signet-kms/signet/test/harness/poll"
@@ -45,6 +46,17 @@ func replaceInGuide(t *testing.T, text, old, replacement string) string {
 		t.Fatalf("the guide no longer contains %q", old)
 	}
 	return strings.ReplaceAll(text, old, replacement)
+}
+
+// asAdministrator returns a copy of h for a person who has the standard admin role.
+func (h *host) asAdministrator(nodes ...*apitest.Node) *host {
+	var addresses []string
+	for _, n := range nodes {
+		addresses = append(addresses, n.URL())
+	}
+
+	server := administrator.Server{Address: strings.Join(addresses, ","), Root: nodes[0].Root()}
+	return h.with("SIGNET_TOKEN=" + administrator.LogIn(h.T, server, h.TempDir()).Token)
 }
 
 // asGuideApprover returns a copy of h for a person who has logged in through the mock provider.
@@ -84,7 +96,7 @@ func TestApprovalGuide(t *testing.T) {
 	n := apitest.Dev(t)
 	ci := mockissuer.StartPlain(t)
 	provider := mockissuer.StartPlain(t)
-	admin := newHost(t, n).with("OIDC_CLIENT_SECRET=" + mockissuer.ClientSecret)
+	admin := newHost(t, n).asAdministrator(n).with("OIDC_CLIENT_SECRET=" + mockissuer.ClientSecret)
 
 	setup := approvalGuideBlock(t, "approval_rule")
 	setup = replaceInGuide(t, setup, "https://token.actions.githubusercontent.com", ci.URL)

@@ -108,7 +108,8 @@ func startHSMGuide(t *testing.T) *hsmGuide {
 		n.TrackSecret("the PIN", softhsm.PIN)
 	}
 
-	g.admin = newHost(t, g.cluster.Nodes...).with("OIDC_CLIENT_SECRET=" + mockissuer.ClientSecret)
+	g.admin = newHost(t, g.cluster.Nodes...).asAdministrator(g.cluster.Nodes...)
+	g.admin = g.admin.with("OIDC_CLIENT_SECRET=" + mockissuer.ClientSecret)
 	g.admin.run(g.block("policy write"))
 	g.keeper = g.admin.with("SIGNET_TOKEN=" + g.cluster.Leader().NewToken("hsm-keys"))
 	g.awaitDevice()

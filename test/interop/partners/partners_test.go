@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/oidcprovider"
@@ -25,6 +26,9 @@ import (
 
 // python is Debian's, which has the package python3-jwt.
 const python = "/usr/bin/python3"
+
+// asCaller runs a command with the token that the page creates.
+const asCaller = "SIGNET_TOKEN=$(cat token) "
 
 var commandBlock = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
 
@@ -39,10 +43,11 @@ func TestRecipes(t *testing.T) {
 	n, dir := apitest.Dev(t), t.TempDir()
 	n.WrappingKey(t)
 	must(t, os.Symlink(apitest.Binary(t), filepath.Join(dir, "signet")))
+	administrator.LogIn(t, administrator.Server{Address: n.URL(), Root: n.Root()}, dir)
 	shell := func(t *testing.T, script string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
-		cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "HOME=" + dir, "SIGNET_ADDR=" + n.URL(), "SIGNET_TOKEN=" + n.Root()}
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "HOME=" + dir, "SIGNET_ADDR=" + n.URL()}
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -51,7 +56,7 @@ func TestRecipes(t *testing.T) {
 	}
 	now := func() string { return strconv.FormatInt(time.Now().Unix(), 10) }
 	before := now()
-	if out := shell(t, script+`for name in ${!jwt_*} vapid_key; do echo "${!name}" >$name; done`); strings.Contains(out, "warning") {
+	if out := shell(t, script+`for name in ${!jwt_*} vapid_key token; do echo "${!name}" >$name; done`); strings.Contains(out, "warning") {
 		t.Errorf("a recipe gets a warning:\n%s", out)
 	}
 	after := now()
@@ -72,12 +77,16 @@ func TestRecipes(t *testing.T) {
 
 	t.Run("no caller can choose sub or aud", func(t *testing.T) {
 		t.Parallel()
-		for _, sign := range regexp.MustCompile(`\$\((signet jwt sign .*)\)`).FindAllStringSubmatch(script, -1) {
+		signs := regexp.MustCompile(`\$\(SIGNET_TOKEN=\$token (signet jwt sign .*)\)`).FindAllStringSubmatch(script, -1)
+		if len(signs) == 0 {
+			t.Fatal("no recipe signs a token")
+		}
+		for _, sign := range signs {
 			for _, claim := range []string{"sub", "aud"} {
 				if claim == "aud" && strings.Contains(sign[1], "--aud") {
 					continue // each push service is another audience
 				}
-				command := "account=backup@acme.iam.gserviceaccount.com app=aaaaaaaa-0000-1111-2222-bbbbbbbbbbbb; " + sign[1]
+				command := "account=backup@acme.iam.gserviceaccount.com app=aaaaaaaa-0000-1111-2222-bbbbbbbbbbbb; " + asCaller + sign[1]
 				command = regexp.MustCompile(` --`+claim+` \S+`).ReplaceAllString(command, "") + " --" + claim + " other"
 				if out := shell(t, command+" 2>&1 || true"); !strings.HasPrefix(out, "signet: ") || !strings.Contains(out, claim) {
 					t.Errorf("%s: %s", command, out)
@@ -90,7 +99,7 @@ func TestRecipes(t *testing.T) {
 		t.Parallel()
 		provider := oidcprovider.StartWithKeys(t, "billing-client", []byte(shell(t, "cat jwks.json")))
 		shell(t, "signet profile update billing assertion --audience "+provider.URL)
-		const sign = "signet jwt sign billing assertion --sub billing-client"
+		const sign = asCaller + "signet jwt sign billing assertion --sub billing-client"
 		assertion := shell(t, sign)
 		for _, step := range []struct{ what, assertion, want string }{
 			{"the assertion", assertion, `"access_token"`},

@@ -19,6 +19,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/oidcprovider"
 	"github.com/signet-kms/signet/test/harness/poll"
@@ -93,6 +94,7 @@ func needSignetAndProxy(t *testing.T) {
 // proxyGuide is a reader who has followed the page until the proxy runs.
 type proxyGuide struct {
 	server
+	admin *administrator.Login
 	page  string
 	dir   string
 	proxy string // the address of vault proxy
@@ -106,6 +108,7 @@ func startProxyGuide(t *testing.T, dir string) proxyGuide {
 	must(t, os.Symlink(binary, filepath.Join(dir, "signet")))
 
 	g := proxyGuide{server: start(t), dir: dir, proxy: daemon.AddressForTest(t)}
+	g.admin = administrator.LogIn(t, administrator.Server{Address: g.URL, Root: g.Token}, t.TempDir())
 	g.page = strings.ReplaceAll(string(page), "127.0.0.1:8100", g.proxy)
 	g.shell(g.block("sh"))
 	g.shell("signet approle write oidc --ttl 5s --max-ttl 5s")
@@ -127,7 +130,7 @@ func (g proxyGuide) save(name, content string) {
 // shell runs a script as the administrator.
 func (g proxyGuide) shell(script string) string {
 	g.t.Helper()
-	env := []string{"PATH=" + g.dir + ":" + os.Getenv("PATH"), "SIGNET_ADDR=" + g.URL, "SIGNET_TOKEN=" + g.Token}
+	env := []string{"PATH=" + g.dir + ":" + os.Getenv("PATH"), "SIGNET_ADDR=" + g.URL, "SIGNET_TOKEN=" + g.admin.Token}
 	return g.run(g.dir, env, "bash", "-euo", "pipefail", "-c", script)
 }
 
