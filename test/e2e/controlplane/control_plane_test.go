@@ -47,6 +47,7 @@ func TestControlPlane(t *testing.T) {
 
 	t.Log("the move")
 	h.signet.Leader().WrappingKey(t)
+	h.logIn()
 	h.follow("1. Prepare Signet")
 	if out := h.follow("2. Start the plugin on each host"); strings.Count(out, ": ok") != 2 {
 		t.Errorf("--check: %s", out)
@@ -115,9 +116,16 @@ func TestControlPlane(t *testing.T) {
 	tokens["from after the unseal"] = h.shell("kubectl -n shop create token web")
 	h.wantValid(tokens)
 	h.wantSecrets()
+	h.shell("signet operator snapshot tombstones now.tombstones")
+
+	t.Log("the logout of the administrator who created the plugin's credentials")
+	h.admin.LogOut()
+	tokens["from after the logout"] = h.shell("kubectl -n shop create token web")
+	h.wantValid(tokens)
+	h.wantPluginLogin()
 
 	t.Log("a rebuild of Signet that loses the new versions")
-	h.rebuildSignet("before-rotation.snapshot")
+	h.rebuildSignet("before-rotation.snapshot", "now.tombstones")
 	h.shell("cp /var/lib/signet-kube/service-account.pub /etc/signet-kube")
 	h.kill()
 	h.startPlugin(h.staticPod(), "--refresh=2s", h.local("--public-key-file=/etc/signet-kube/service-account.pub"))
@@ -175,6 +183,15 @@ func (h *host) wantSecrets() {
 	want := base64.StdEncoding.EncodeToString([]byte(password))
 	if got := h.shell("kubectl -n shop get secrets -o 'jsonpath={.items[*].data.password}'"); got != want+" "+want {
 		h.t.Errorf("the Secrets are %q", got)
+	}
+}
+
+// wantPluginLogin checks that the plugin's secret ID is good for a new login that can use both keys.
+func (h *host) wantPluginLogin() {
+	h.t.Helper()
+	out := h.shell("set -a; . /etc/signet-kube/signet-kube.env; signet-kube --check $FLAGS")
+	if strings.Count(out, ": ok") != 2 {
+		h.t.Errorf("--check: %s", out)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/kube"
@@ -36,7 +37,8 @@ type host struct {
 	t      *testing.T
 	root   string
 	signet *apitest.Cluster
-	kube   *kube.Cluster // nil until it is started
+	kube   *kube.Cluster        // nil until it is started
+	admin  *administrator.Login // the shell's stored login; while it is nil, the shell has the root token
 
 	addresses string // of the Signet nodes
 	monitor   string // the plugin's --listen
@@ -88,16 +90,24 @@ func (h *host) nodeOptions() []apitest.Option {
 	return []apitest.Option{apitest.TLS(h.path("nodes/node.crt"), h.path("nodes/node.key")), apitest.Durability("os")}
 }
 
-// rebuildSignet replaces the Signet nodes by one that is made from a backup and the newest tombstones.
-func (h *host) rebuildSignet(backup string) {
+// logIn makes the shell's user an administrator with the standard role.
+func (h *host) logIn() {
 	h.t.Helper()
-	h.shell("signet operator snapshot tombstones now.tombstones")
+	server := administrator.Server{Address: h.addresses, CACert: h.path("ca.crt"), Root: h.signet.Nodes[0].Root()}
+	h.admin = administrator.LogIn(h.t, server, h.root)
+}
+
+// rebuildSignet replaces the Signet nodes by one that is made from a backup and tombstones. A restore revokes all
+// logins, so the shell continues with the new root token, as docs/disaster-recovery.md does.
+func (h *host) rebuildSignet(backup, tombstones string) {
+	h.t.Helper()
 	for _, n := range h.signet.Nodes {
 		n.Kill()
 	}
 	rebuilt := h.signet.Add("rebuilt", h.nodeOptions()...)
-	h.signet = rebuilt.RestoreFrom(h.signet.Nodes[0], h.path(backup), "--tombstones", h.path("now.tombstones"))
+	h.signet = rebuilt.RestoreFrom(h.signet.Nodes[0], h.path(backup), "--tombstones", h.path(tombstones))
 	h.addresses = rebuilt.URL()
+	h.admin = nil
 }
 
 func (h *host) path(name string) string { return filepath.Join(h.root, name) }
@@ -122,7 +132,10 @@ func (h *host) shell(script string) string {
 	cmd := exec.Command("bash", "-euo", "pipefail", "-c", `kubeadm() { unshare --net kubeadm "$@" --rootfs "$PWD"; }`+"\n"+h.local(script))
 	cmd.Dir, cmd.Env = h.root, []string{"PATH=" + h.path("bin") + ":" + os.Getenv("PATH"), "HOME=" + h.root}
 	if len(h.signet.Nodes) > 0 {
-		cmd.Env = append(cmd.Env, "SIGNET_ADDR="+h.addresses, "SIGNET_CACERT="+h.path("ca.crt"), "SIGNET_TOKEN="+h.signet.Nodes[0].Root())
+		cmd.Env = append(cmd.Env, "SIGNET_ADDR="+h.addresses, "SIGNET_CACERT="+h.path("ca.crt"))
+		if h.admin == nil {
+			cmd.Env = append(cmd.Env, "SIGNET_TOKEN="+h.signet.Nodes[0].Root())
+		}
 	}
 	if h.kube != nil {
 		cmd.Env = append(cmd.Env, "KUBECONFIG="+h.kube.Kubeconfig)

@@ -36,6 +36,7 @@ signet login --method approle --mount people \
 // Server says how the CLI reaches a server, and has its root token.
 type Server struct {
 	Address string // as in SIGNET_ADDR
+	CACert  string // as in SIGNET_CACERT; empty without TLS
 	Root    string
 }
 
@@ -43,10 +44,11 @@ type Server struct {
 type Login struct {
 	Token string
 
-	t        testing.TB
-	server   Server
-	home     string
-	accessor string
+	t         testing.TB
+	server    Server
+	home      string
+	accessor  string
+	loggedOut bool
 }
 
 // RolesFile returns the path of the standard roles.
@@ -58,7 +60,7 @@ func RolesFile(t testing.TB) string {
 }
 
 // LogIn installs the standard roles, and stores an administrator's login in the directory home, as "signet login" does.
-// The test fails at its end if the administrator was denied a request, or if logging out revokes a service's token.
+// It calls LogOut at the end of the test, unless the test has done so.
 func LogIn(t testing.TB, server Server, home string) *Login {
 	t.Helper()
 	l := &Login{t: t, server: server, home: home}
@@ -67,12 +69,19 @@ func LogIn(t testing.TB, server Server, home string) *Login {
 	l.accessor = l.run(l.Token, "signet token lookup --field accessor")
 
 	t.Cleanup(func() {
-		if !t.Failed() && !t.Skipped() {
-			l.checkNothingWasDenied()
-			l.checkServicesSurviveLogout()
+		if !l.loggedOut && !t.Failed() && !t.Skipped() {
+			l.LogOut()
 		}
 	})
 	return l
+}
+
+// LogOut revokes the login. The test fails if the administrator was denied a request, or if this revokes a service's
+// token.
+func (l *Login) LogOut() {
+	l.loggedOut = true
+	l.checkNothingWasDenied()
+	l.checkServicesSurviveLogout()
 }
 
 // checkNothingWasDenied finds the steps that a guide expects to fail, but that failed only for lack of permission.
@@ -139,6 +148,9 @@ func (l *Login) run(token, script string) string {
 		"ROLES=" + RolesFile(l.t),
 		"SIGNET_ADDR=" + l.server.Address,
 		"SIGNET_TOKEN=" + token,
+	}
+	if l.server.CACert != "" {
+		cmd.Env = append(cmd.Env, "SIGNET_CACERT="+l.server.CACert)
 	}
 
 	out, err := cmd.Output()
