@@ -53,7 +53,7 @@ func TestDocumentedCommandsRun(t *testing.T) {
 }
 
 // rootPages are the pages whose commands run with a root token, each with its reason. A page that starts its own server
-// for the shares isn't among them, and calls become_admin.
+// for the shares isn't among them, and calls become_admin. test/README.md gives the reason for the container guides.
 var rootPages = map[string]string{
 	"README.md":                "it is the tutorial for a development node",
 	"getting-started.md":       "it is the tutorial in which the reader initializes a first node",
