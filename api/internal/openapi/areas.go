@@ -59,8 +59,9 @@ var areaTexts = map[string][2]string{
 		"and `client_secret`. A public client sends only `client_id`, and can't introspect tokens. The `revoke` and " +
 		"`introspect` endpoints also accept a Signet token, or a role ID and a secret ID.\n\n" +
 		"Policies, rate limits, and audit records know these endpoints as `jwt/token/:issuer`, " +
-		"`jwt/revocation/:issuer`, and `jwt/introspect/:issuer`. A client needs a policy only for introspection, " +
-		"but a `deny` rule applies to all three. Signet ignores `Idempotency-Key` unless the caller sends a token."},
+		"`jwt/revocation/:issuer`, and `jwt/introspect/:issuer`. A client needs a policy only for introspection " +
+		"and for [client credentials](client-credentials.md), but a `deny` rule applies to all three endpoints. " +
+		"Signet ignores `Idempotency-Key` unless the caller sends a token."},
 	"transit": {"Cryptographic operations", "These endpoints sign, verify, encrypt, and decrypt with " +
 		"[your keys](keys.md). In their paths, `mount` is the path of a transit engine, which is `transit` by default."},
 	"approvals": {"Approvals", "These endpoints make a signing key require [people's approval](approval-reference.md)."},
