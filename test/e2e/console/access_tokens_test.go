@@ -44,7 +44,7 @@ func TestRevokingATokenCanKeepItsChildren(t *testing.T) {
 
 	p = logIn(t, n, n.Root(), link)
 	p.Click("Revoke…")
-	p.Await("The root token token-setup stops working", "This also revokes 1 other token created from it: token-ci.",
+	p.Await("The root token token-setup stops working", "This also revokes 1 other token: token-ci.",
 		"Keep the tokens")
 	p.check("access-revoke-root")
 	p.Click("Keep the tokens that it created")

@@ -3,11 +3,11 @@ import { ActionDialog, Needs, command, usePermitted, useRights } from "../../par
 import { post } from "../../parts/api.js";
 import { Checkbox, Notice } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
-import { count, number } from "../../parts/text.js";
+import { count } from "../../parts/text.js";
 import { code } from "./shared.js";
 import { isRoot, isSession, lookUp, nameOf } from "./token.js";
 
-/** @typedef {{ count: number, keepable: number, names: string[], more?: boolean }} Descendants */
+/** @typedef {{ count: number, keepable: number, names?: string[], more?: boolean }} Descendants */
 
 const revokeOrphan = "auth/token/revoke-orphan";
 
@@ -16,17 +16,18 @@ const howMany = (descendants) => `${descendants.more ? "at least " : ""}${count(
 
 /** @param {{ descendants?: Descendants }} props */
 function Losses({ descendants }) {
-  if (!descendants) {
+  const noneCounted = descendants?.more && !descendants.names;
+  if (!descendants || noneCounted) {
     return html`
       <${Notice} tone="warn">This also revokes every token that was created from it. They couldn't be counted.<//>`;
   }
   if (descendants.count === 0 && !descendants.more) return html`<p>No other service token depends on it.</p>`;
 
-  const names = descendants.names.map((name, i) => [i > 0 && ", ", code(name)]);
-  const namesAll = descendants.names.length === descendants.count && !descendants.more;
+  const names = (descendants.names ?? []).map((name, i) => [i > 0 && ", ", code(name)]);
+  const namesAll = names.length === descendants.count && !descendants.more;
   return html`
     <${Notice} tone="warn">
-      <b>This also revokes ${howMany(descendants)}</b> created from it${namesAll ? ": " : ", including "}${names}.
+      <b>This also revokes ${howMany(descendants)}</b>${namesAll ? ": " : ", including "}${names}.
     <//>`;
 }
 
@@ -36,7 +37,7 @@ function Kept({ descendants }) {
   return html`
     <${Notice} tone=${lost > 0 ? "warn" : ""}>
       ${descendants.more ? "At least " : ""}${count(descendants.keepable, "token")} will keep working.
-      ${lost > 0 && ` Signet still revokes the ${number(lost)} created in this token's console sessions.`}
+      ${lost > 0 && ` Signet still revokes ${count(lost, "token")}, because those of a console session can't be kept.`}
       ${" "}Don't keep them if this token has leaked, because an attacker may have created them.
     <//>`;
 }
@@ -70,6 +71,7 @@ export function RevokeToken({ accessor, session, onDone, onClose }) {
       </p>
       ${busy ? html`<p class="muted" aria-busy="true">Counting the tokens that depend on it…</p>`
         : html`<${keep ? Kept : Losses} descendants=${descendants} />`}
+      <p class="muted">Any batch tokens that it created also stop working. They can't be counted or kept.</p>
       ${canKeep && (lacks ? html`<p>You don't have permission to keep them. <${Needs} lacks=${lacks} /></p>`
         : html`<${Checkbox} label="Keep the tokens that it created" value=${keep} onChange=${setKeep} />`)}
       ${accessor === session.accessor && html`

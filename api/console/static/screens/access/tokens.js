@@ -11,7 +11,10 @@ import { Facts, Listing, Opened, code, link, links } from "./shared.js";
 import { expiryInWords, expiryOf, isRoot, isSession, lookUp, nameOf, parentCanExtend, roleOf } from "./token.js";
 
 const roleLink = (token) => roleOf(token) && links([roleOf(token)], "roles");
-const endings = { revoked: "Revoked, with its children.", kept: "Revoked. Its children were kept." };
+const endings = {
+  revoked: "Revoked, with its children.",
+  kept: "Revoked. Its children were kept, except for batch tokens and those from console sessions.",
+};
 
 /** Root tokens of all pages. Only a lookup tells which of them are console sessions. */
 async function rootTokens(signal) {

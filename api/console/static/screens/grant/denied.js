@@ -44,7 +44,11 @@ function bestPolicy(names, record, deciding) {
 
 /** @param {{ rule: Rule, deciding?: Fields }} props */
 function Proposal({ rule, deciding }) {
-  const managesSignet = /^(sys|auth|identity)\//.test(rule.path) || rule.capabilities.includes("sudo");
+  const changes = rule.capabilities.some((one) => one !== "read" && one !== "list");
+  const ofIssuer = /^jwt\/(issuers|foreign|rotate|rotation|compromise)\//.test(rule.path);
+  const ofKey = /\/(keys|config|restore)(\/|$)/.test(rule.path);
+  const managesSignet = /^(sys|auth|identity)\//.test(rule.path) || rule.capabilities.includes("sudo") ||
+    (changes && (ofIssuer || ofKey));
   const replaces = deciding && deciding.path !== rule.path;
   return html`
     <${Code} head="Missing rule" text=${ruleText(rule)}>
