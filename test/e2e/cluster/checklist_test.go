@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The checklist and the failure tolerance describe every node, whichever one responds.
@@ -27,11 +28,12 @@ func TestChecklistAndFailureToleranceCoverEveryNode(t *testing.T) {
 	n1.Must("auth/approle/role/ops/secret-id", nil)
 	admin := n1.Must("auth/token/create-orphan", object{"policies": []string{"admin"}}).Text("auth", "client_token")
 
+	sys := n1.Client(admin).Sys()
 	var list wire.Checklist
 	await := func(id, state, detail string) {
 		t.Helper()
-		c.Eventually(fmt.Sprintf("%s is %s: %s", id, state, detail), func() bool {
-			list, _ = n1.Client(admin).Sys().Checklist(t.Context()) // an error leaves the list empty
+		poll.Eventually(t, fmt.Sprintf("%s is %s: %s", id, state, detail), func() bool {
+			list, _ = sys.Checklist(t.Context()) // an error leaves the list empty
 			for _, item := range list.Items {
 				if item.ID == id {
 					return item.State == state && strings.Contains(item.Detail, detail)
@@ -66,7 +68,7 @@ func TestChecklistAndFailureToleranceCoverEveryNode(t *testing.T) {
 	// Sealed nodes keep the quorum, but can't replace the last unsealed one.
 	awaitTolerance := func(want string) {
 		t.Helper()
-		c.Eventually("the failure tolerance is "+want, func() bool {
+		poll.Eventually(t, "the failure tolerance is "+want, func() bool {
 			autopilot := n1.Get(fixture.AutopilotStatePath, admin).At("data", "failure_tolerance")
 			nodes := n1.Get("sys/storage/raft/configuration", admin).At("data", "config", "failure_tolerance")
 			return fmt.Sprint(autopilot) == want && fmt.Sprint(nodes) == want
@@ -90,8 +92,8 @@ func TestChecklistAndFailureToleranceCoverEveryNode(t *testing.T) {
 	}
 
 	n1.Must("auth/token/revoke-self", nil)
-	c.Eventually("the checklist is complete without its optional items", func() bool {
-		list, _ = n1.Client(admin).Sys().Checklist(t.Context())
+	poll.Eventually(t, "the checklist is complete without its optional items", func() bool {
+		list, _ = sys.Checklist(t.Context())
 		return list.Complete
 	})
 }

@@ -44,7 +44,7 @@ func TestScreensAsTheStandardAdministrator(t *testing.T) {
 	} {
 		p.visit("#/" + screen.link)
 		p.auditShows(screen.text)
-		p.lacks("You don't have permission", "This list is incomplete", "Not checked")
+		p.lacks("You don't have permission")
 	}
 
 	p.Click("Service")

@@ -17,6 +17,7 @@ func (p *page) openDenial(t *testing.T, denied apitest.Reply) {
 	t.Helper()
 	wantStatus(t, denied, http.StatusForbidden)
 	p.visit("#/grant?request_id=" + denied.RequestID())
+	p.Until(`document.querySelector("a[href='#/audit?request_id=` + denied.RequestID() + `']")`)
 	p.Await("Denied with permission_denied")
 }
 

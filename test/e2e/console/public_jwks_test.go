@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/browser"
 )
 
 func TestPublicJWKSOfAKey(t *testing.T) {
@@ -31,12 +32,19 @@ func TestPublicJWKSOfAKey(t *testing.T) {
 
 	for _, name := range []string{"derived", "box"} {
 		p.visit("#/issuers?key=" + name)
+		p.awaitTitle(name)
 		p.choose(more, "Edit settings")
 		p.Click("More settings")
 		p.Await("Lead time")
 		p.lacks("Public JWKS")
 		p.Press("Escape")
 	}
+}
+
+// awaitTitle waits for the page of an object, which may have the same controls as the previous page.
+func (p *page) awaitTitle(name string) {
+	p.t.Helper()
+	p.Until(`document.querySelector("h1")?.textContent.includes(` + browser.JS(name) + `)`)
 }
 
 func TestCompromiseOfADestroyedVersion(t *testing.T) {
@@ -61,6 +69,7 @@ func TestCompromiseOfADestroyedVersion(t *testing.T) {
 
 	for _, c := range []struct{ kind, name, version string }{{"key", "tokens", "1"}, {"issuer", "partner", kid}} {
 		p.visit("#/issuers?" + c.kind + "=" + c.name)
+		p.awaitTitle(c.name)
 		p.choose(more, "Mark as compromised…")
 		p.fill("Version", c.version, "Reason", "found in a backup", "Type "+c.name+" to confirm", c.name)
 		p.Await("Version 1 stays destroyed")

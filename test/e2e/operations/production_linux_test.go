@@ -37,8 +37,8 @@ func TestGoToProduction(t *testing.T) {
 		site.follow(command)
 	}
 
-	site.wantRejected("SIGNET_TOKEN="+site.rootToken+" signet token lookup", "token")
-	site.wantRejected("signet token lookup", "token")
+	site.wantRejected("SIGNET_TOKEN="+site.rootToken+" signet token lookup", "revoked")
+	site.wantRejected("signet token lookup", "no token")
 	site.wantRejected(asService+"signet key list", "permission denied")
 	site.wantRejected(asService+"signet jwt sign acme access --sub admin", "pattern")
 	site.must("SIGNET_TOKEN=$(cat signet.token) signet api GET sys/metrics")
