@@ -79,7 +79,7 @@ If a listed name doesn't resolve yet, this command waits for up to a minute.`,
 		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(c, w, out, req) },
 			"without the shares, nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
 		if cluster != nil && err == nil {
-			return cluster.form(ctx, c, out)
+			return cluster.form(ctx, out)
 		}
 		if out.JoinToken.Reveal() != "" {
 			return err

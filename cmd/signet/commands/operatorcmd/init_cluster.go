@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,6 +19,9 @@ const (
 	// formPatience limits each wait for a new node, and is the lifetime of its join token.
 	formPatience     = 3 * time.Minute
 	formPollInterval = 200 * time.Millisecond
+	formQuietPeriod  = 5 * time.Second // after which a wait is explained
+
+	recoveryHint = "to add nodes to the initialized cluster, see docs/cluster.md#if-a-node-did-not-join"
 )
 
 var errAllNodesWithPGP = cli.UsageError(
@@ -30,6 +34,9 @@ type newCluster struct {
 	first  newNode   // the node that is initialized
 	others []newNode // the nodes that join it
 	caCert string    // the PEM with which the others verify the first node, or "" for their system's CAs
+
+	env  *cli.Env
+	root *client.Client // of the first node, with the root token
 }
 
 type newNode struct {
@@ -70,7 +77,7 @@ func findNewCluster(ctx context.Context, c *cli.Env, local *client.Client, addre
 			"add the URL at which the other nodes reach it")
 	}
 
-	cluster := &newCluster{first: nodes[first]}
+	cluster := &newCluster{first: nodes[first], env: c}
 	cluster.others = slices.Delete(nodes, first, first+1)
 	if file := client.FromEnvironment().CACert; file != "" {
 		pem, err := savedtext.ReadPEM(file)
@@ -85,7 +92,7 @@ func findNewCluster(ctx context.Context, c *cli.Env, local *client.Client, addre
 func findNewNode(ctx context.Context, c *cli.Env, address string) (newNode, error) {
 	cl, err := connectToNode(c, address, nil)
 	if err != nil {
-		return newNode{}, err
+		return newNode{}, unusableEntry(address, err)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -93,13 +100,30 @@ func findNewNode(ctx context.Context, c *cli.Env, address string) (newNode, erro
 	health, err := cl.Sys().Health(ctx)
 	switch {
 	case err != nil:
-		return newNode{}, fmt.Errorf("can't reach %s: %w", cli.Printable(address), err)
+		return newNode{}, unusableEntry(address, err)
 	case health.Initialized:
-		return newNode{}, errors.New(cli.Printable(address) + " already belongs to a cluster")
+		err := errors.New(cli.Printable(address) + " already belongs to a cluster")
+		return newNode{}, cli.WithHints(err, recoveryHint)
 	case health.NodeID == "":
 		return newNode{}, errors.New(cli.Printable(address) + " doesn't report its node ID; use --join-nodes instead")
 	}
 	return newNode{id: health.NodeID, address: address, cl: cl}, nil
+}
+
+// unusableEntry names an entry of --all-nodes. It replaces the default hints that are about SIGNET_ADDR.
+func unusableEntry(address string, err error) error {
+	entry := fmt.Sprintf("%q", address)
+	if strings.Contains(address, "@") { // it may contain a password
+		entry = "the URL with '@'"
+	}
+	err = cli.WithPrefix("can't use "+entry+" in --all-nodes", err)
+
+	isAboutTLSFiles := errors.Is(err, client.ErrBadTLS) || errors.As(err, new(x509.UnknownAuthorityError))
+	if isAboutTLSFiles {
+		return err
+	}
+	return cli.WithHints(err, "list each node's api_addr, such as https://n1.example.com:8200",
+		"check that the node is running, and that this machine can reach it")
 }
 
 func connectToNode(c *cli.Env, address string, token client.TokenSource) (*client.Client, error) {
@@ -112,44 +136,68 @@ func connectToNode(c *cli.Env, address string, token client.TokenSource) (*clien
 
 // form unseals the first node, and then joins and unseals the others. The shares have already been printed, so after
 // a failure, the user can finish by hand.
-func (nc *newCluster) form(ctx context.Context, c *cli.Env, secrets *wire.InitResponse) error {
-	root, err := connectToNode(c, nc.first.address, client.StaticToken(secrets.RootToken))
-	if err != nil {
+func (nc *newCluster) form(ctx context.Context, secrets *wire.InitResponse) (err error) {
+	if nc.root, err = connectToNode(nc.env, nc.first.address, client.StaticToken(secrets.RootToken)); err != nil {
 		return unfinished(nc.first, err)
 	}
-	if err := nc.first.unseal(ctx, secrets.Keys); err != nil {
+	if err := nc.unseal(ctx, nc.first, secrets.Keys); err != nil {
 		return unfinished(nc.first, err)
 	}
-	c.Note("node " + cli.Printable(nc.first.id) + " is unsealed")
+	nc.env.Note("node " + cli.Printable(nc.first.id) + " is unsealed")
 
-	for _, node := range nc.others {
-		if err := nc.join(ctx, root, node); err != nil {
-			return unfinished(node, err)
-		}
-		if err := node.unseal(ctx, secrets.Keys); err != nil {
-			return unfinished(node, err)
-		}
-		c.Note("node " + cli.Printable(node.id) + " has joined and is unsealed")
+	if err := nc.addOthers(ctx, secrets.Keys); err != nil {
+		return err
 	}
-
-	if err := await(ctx, func() error { return checkAllVote(ctx, root) }); err != nil {
+	if err := nc.await(ctx, "all nodes to vote", func() error { return checkAllVote(ctx, nc.root) }); err != nil {
 		return cli.WithHints(fmt.Errorf("all nodes have joined, but %w", err),
 			"save the shares and the root token, and then check the nodes with: signet operator raft list --detail")
 	}
-	c.Note("the cluster is ready, so you don't have to unseal it now")
+
+	// The server doesn't reveal its retry_join list, so only the user can tell whether a node is missing.
+	count := 1 + len(nc.others)
+	tolerance := (count - 1) / 2
+	nc.env.Note(fmt.Sprintf("the cluster is unsealed and ready (nodes: %d, failure tolerance: %d)", count, tolerance))
+	if tolerance == 0 {
+		nc.env.Note("warning: the cluster stops if one node fails; " + recoveryHint)
+	}
+	return nil
+}
+
+// addOthers continues after a node fails, because the remaining nodes may be enough for a quorum.
+func (nc *newCluster) addOthers(ctx context.Context, shares []client.Secret) error {
+	var failures cli.ErrorList
+	for _, node := range nc.others {
+		err := nc.join(ctx, node)
+		if err == nil {
+			err = nc.unseal(ctx, node, shares)
+		}
+		if err == nil {
+			nc.env.Note("node " + cli.Printable(node.id) + " has joined and is unsealed")
+			continue
+		}
+
+		failures = append(failures, unfinished(node, err))
+		if ctx.Err() != nil {
+			break
+		}
+	}
+
+	if len(failures) > 0 {
+		return failures
+	}
 	return nil
 }
 
 func unfinished(node newNode, err error) error {
 	return cli.WithHints(
-		fmt.Errorf("the cluster is initialized, but node %s isn't ready: %w", cli.Printable(node.id), err),
+		cli.WithPrefix("the cluster is initialized, but node "+cli.Printable(node.id)+" isn't ready", err),
 		"save the shares and the root token, and don't initialize another node",
 		"check that the nodes can reach each other's cluster ports",
 		"then finish as in docs/cluster.md#if-a-node-did-not-join")
 }
 
-func (nc *newCluster) join(ctx context.Context, root *client.Client, node newNode) error {
-	token, err := root.Raft().CreateJoinToken(ctx, wire.JoinTokenRequest{
+func (nc *newCluster) join(ctx context.Context, node newNode) error {
+	token, err := nc.root.Raft().CreateJoinToken(ctx, wire.JoinTokenRequest{
 		NodeID: node.id,
 		TTL:    wire.DurationOf(formPatience),
 	})
@@ -164,9 +212,11 @@ func (nc *newCluster) join(ctx context.Context, root *client.Client, node newNod
 }
 
 // unseal returns once the node handles requests. With auto-unseal, there are no shares to submit.
-func (n newNode) unseal(ctx context.Context, shares []client.Secret) error {
+func (nc *newCluster) unseal(ctx context.Context, n newNode, shares []client.Secret) error {
+	subject := "node " + cli.Printable(n.id)
+
 	// A node that has just joined can't check a share until the leader has reached its cluster port.
-	err := await(ctx, func() error {
+	err := nc.await(ctx, subject, func() error {
 		status, err := n.cl.Sys().SealStatus(ctx)
 		if err == nil && status.T == 0 {
 			return errors.New("it hasn't received the cluster's data")
@@ -181,7 +231,7 @@ func (n newNode) unseal(ctx context.Context, shares []client.Secret) error {
 		return err
 	}
 
-	return await(ctx, func() error {
+	return nc.await(ctx, subject, func() error {
 		health, err := n.cl.Sys().Health(ctx)
 		if err == nil && health.Reason != "" {
 			return errors.New(cli.Printable(cli.WithoutVault(health.Why)))
@@ -204,12 +254,18 @@ func checkAllVote(ctx context.Context, root *client.Client) error {
 }
 
 // await repeats a check until it passes. After formPatience, it returns the check's last error.
-func await(ctx context.Context, check func() error) error {
-	deadline := time.Now().Add(formPatience)
+func (nc *newCluster) await(ctx context.Context, subject string, check func() error) error {
+	start := time.Now()
+	explained := false
 	for {
 		err := check()
-		if err == nil || time.Now().After(deadline) {
+		if err == nil || time.Since(start) > formPatience {
 			return err
+		}
+
+		if !explained && time.Since(start) > formQuietPeriod {
+			explained = true
+			nc.explainWait(ctx, subject, err)
 		}
 
 		select {
@@ -217,5 +273,21 @@ func await(ctx context.Context, check func() error) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+}
+
+// explainWait prints why a check fails, and the network problems that "raft list" would show.
+func (nc *newCluster) explainWait(ctx context.Context, subject string, cause error) {
+	nc.env.Note(fmt.Sprintf("waiting up to %.0f minutes for %s: %s",
+		formPatience.Minutes(), subject, cli.Printable(cli.Describe(cause))))
+
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	members, err := nc.root.Raft().Configuration(ctx)
+	if err != nil {
+		return // the first node may still be sealed
+	}
+	for _, server := range members.Servers {
+		warnAboutNode(nc.env, server.NodeID, server.Error)
 	}
 }

@@ -34,6 +34,9 @@ You must choose when nodes delete their audit records, with --audit-keep-for,
 By default, the command creates a CA. Its key, ca.key, is in none of the nodes'
 folders. Keep it off the nodes, and use it to renew their certificates.`
 
+// expiresSoon is the remaining lifetime below which a certificate gets a warning.
+const expiresSoon = 30 * 24 * time.Hour
+
 func newPrepareCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "prepare HOST...",
@@ -51,7 +54,7 @@ func newPrepareCommand(c *cli.Env) *cobra.Command {
 	keepSize := cli.AddNonEmptyFlag(cmd, "audit-keep-size",
 		"delete a node's oldest audit records when its log exceeds this `size`, such as 50GiB")
 	shared := cmd.Flags().StringSlice("shared-host", nil,
-		"add this `host` to every node's certificate, such as a load balancer's name")
+		"add these comma-separated `hosts` to every node's certificate, such as a load balancer's name")
 	caDir := cli.AddNonEmptyFlag(cmd, "ca-dir", "issue the certificates with ca.crt and ca.key in this `directory`")
 	certDir := cli.AddNonEmptyFlag(cmd, "cert-dir",
 		"use each node's NAME.crt and NAME.key in this `directory`, and ca.crt unless the system trusts their CA")
@@ -92,6 +95,8 @@ type clusterPlan struct {
 // chose to keep all records.
 type retention struct{ KeepFor, KeepSize string }
 
+const keepForeverHint = "to delete nothing, use only --audit-keep-for forever"
+
 func parseRetention(keepFor, keepSize string) (retention, error) {
 	keepFor = strings.TrimSpace(keepFor)
 	keepSize = strings.TrimSpace(keepSize)
@@ -100,7 +105,7 @@ func parseRetention(keepFor, keepSize string) (retention, error) {
 	switch {
 	case keepFor == "" && keepSize == "":
 		return retention{}, cli.UsageError("choose how long the nodes keep their audit records",
-			"add --audit-keep-for 400d, --audit-keep-size 50GiB, or both; to delete nothing, choose \"forever\"")
+			"add --audit-keep-for 400d, --audit-keep-size 50GiB, or both; "+keepForeverHint)
 	case forever && keepSize != "":
 		return retention{}, cli.UsageError("--audit-keep-size deletes records, so they can't be kept forever",
 			"omit one of the two flags")
@@ -118,7 +123,7 @@ func certificateSource(c *cli.Env, caDir, certDir string) (*tlscmd.Source, error
 	case caDir != "":
 		return tlscmd.ExistingCASource(c, caDir)
 	case certDir != "":
-		return tlscmd.ExistingCertSource(certDir)
+		return tlscmd.ExistingCertSource(c, certDir)
 	}
 	return tlscmd.NewCASource()
 }
@@ -152,6 +157,10 @@ func (p *clusterPlan) warn(c *cli.Env) {
 		c.Note("warning: the nodes will keep all audit records; watch their disks, because a full disk stops signing")
 	}
 	for _, node := range p.Nodes {
+		if time.Until(node.NotAfter) < expiresSoon {
+			c.Note(fmt.Sprintf("warning: the certificate of %s expires on %s; renew it before then",
+				node.Name, node.NotAfter.Format(time.DateOnly)))
+		}
 		if !node.namesLoopback {
 			c.Note(fmt.Sprintf("warning: %s will listen only on %s, because its certificate lacks 127.0.0.1; "+
 				"on that machine, the name must resolve to the address that the other nodes use", node.Name, node.host))
@@ -187,13 +196,17 @@ func (p *clusterPlan) describe(w io.Writer, dir string) error {
 		return err
 	}
 
-	lines := []string{
+	var lines []string
+	if len(p.sharedHosts) > 0 {
+		lines = append(lines, "", "Every certificate is also valid for: "+strings.Join(p.sharedHosts, ", "))
+	}
+	lines = append(lines,
 		"",
 		"Copy each folder to its node, install the package there, and run: sudo NODE/install.sh",
-		"Then run this command on " + p.Nodes[0].Name + ":",
+		"Then run this command on "+p.Nodes[0].Name+":",
 		"",
-		"  " + p.InitCommand,
-	}
+		"  "+p.InitCommand,
+	)
 	if p.source.CAKey != nil {
 		caKey := cli.Printable(filepath.Join(dir, "ca.key"))
 		lines = append(lines, "", "Keep "+caKey+" private, and don't copy it to a node.")

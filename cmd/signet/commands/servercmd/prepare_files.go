@@ -133,7 +133,7 @@ func (p *clusterPlan) configuration(node *plannedNode) ([]byte, error) {
 	if err := config.Validate(text); err != nil {
 		problem, _, _ := strings.Cut(err.Error(), "; ") // the rest is advice for editing a file
 		return nil, cli.UsageError("the configuration would be invalid: "+problem,
-			"write --audit-keep-for as in 400d, and --audit-keep-size as in 50GiB")
+			"write --audit-keep-for as in 400d, and --audit-keep-size as in 50GiB; "+keepForeverHint)
 	}
 	return text, nil
 }
@@ -150,7 +150,7 @@ func render(name string, values map[string]any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// writeNewTree writes the files into a new or empty directory. If it fails, it removes the files that it has written.
+// writeNewTree writes the files into a new or empty directory. If it fails, it removes what it has added.
 func writeNewTree(c *cli.Env, dir string, files []plannedFile) (err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -161,17 +161,24 @@ func writeNewTree(c *cli.Env, dir string, files []plannedFile) (err error) {
 			"choose another --dir, because this command doesn't overwrite files")
 	}
 
-	var written []string
+	var written, folders []string
 	defer func() {
-		if err != nil {
-			removeFiles(dir, written)
+		if err == nil {
+			return
+		}
+		for _, path := range slices.Concat(written, folders) {
+			_ = os.Remove(path)
 		}
 	}()
 
 	for _, file := range files {
 		path := filepath.Join(dir, file.path)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		folder := filepath.Dir(path)
+		if err := os.MkdirAll(folder, 0o700); err != nil {
 			return err
+		}
+		if folder != dir {
+			folders = append(folders, folder)
 		}
 
 		err := c.WriteOutput(cli.Output{Path: path}, func(w io.Writer) error {
@@ -188,14 +195,4 @@ func writeNewTree(c *cli.Env, dir string, files []plannedFile) (err error) {
 		}
 	}
 	return nil
-}
-
-// removeFiles removes files below dir, and the folders that this leaves empty.
-func removeFiles(dir string, paths []string) {
-	for _, path := range paths {
-		_ = os.Remove(path)
-		if folder := filepath.Dir(path); folder != dir {
-			_ = os.Remove(folder)
-		}
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -92,7 +93,24 @@ func parseNodes(args []string) ([]*plannedNode, error) {
 		}
 		nodes = append(nodes, node)
 	}
-	return nodes, nil
+	return nodes, checkLoopback(nodes)
+}
+
+// checkLoopback allows loopback addresses only if all nodes are on one machine.
+func checkLoopback(nodes []*plannedNode) error {
+	local := slices.IndexFunc(nodes, (*plannedNode).isLoopback)
+	remote := slices.IndexFunc(nodes, func(n *plannedNode) bool { return !n.isLoopback() })
+	if local < 0 || remote < 0 {
+		return nil
+	}
+	return cli.UsageError(
+		fmt.Sprintf("%s is a loopback address, so %s can't reach it", nodes[local].host, nodes[remote].host),
+		"give the address at which the other nodes reach that machine")
+}
+
+func (n *plannedNode) isLoopback() bool {
+	ip, err := netip.ParseAddr(n.host)
+	return n.host == "localhost" || err == nil && ip.IsLoopback()
 }
 
 // checkDistinct rejects a duplicate instead of dropping it, because it is probably a typo for another node.

@@ -1,6 +1,7 @@
 package tlscmd
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -22,8 +23,9 @@ type Source struct {
 	CACert []byte // the certificates that clients must trust, or nil for the system's CAs
 	CAKey  []byte // nil unless the CA is new
 
-	ca      *authority // nil if the nodes' certificates already exist
-	certDir string
+	ca            *authority // nil if the nodes' certificates already exist
+	intermediates [][]byte   // in DER, which follow each certificate that ca issues
+	certDir       string
 }
 
 // A NodePair is a node's certificate chain and key, in PEM.
@@ -59,12 +61,12 @@ func ExistingCASource(c *cli.Env, dir string) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	trusted, err := readCertificates(ca.CertFile)
-	return &Source{CACert: trusted, ca: ca}, err
+	trusted, intermediates, err := readTrusted(c, ca.CertFile)
+	return &Source{CACert: trusted, ca: ca, intermediates: intermediates}, err
 }
 
 // ExistingCertSource reads each node's NAME.crt and NAME.key from dir, and ca.crt if it exists.
-func ExistingCertSource(dir string) (*Source, error) {
+func ExistingCertSource(c *cli.Env, dir string) (*Source, error) {
 	files, err := filesOf(dir, "ca")
 	if err != nil {
 		return nil, err
@@ -72,31 +74,45 @@ func ExistingCertSource(dir string) (*Source, error) {
 	if _, err := os.Lstat(files.CertFile); errors.Is(err, fs.ErrNotExist) {
 		return &Source{certDir: dir}, nil
 	}
-	trusted, err := readCertificates(files.CertFile)
+	trusted, _, err := readTrusted(c, files.CertFile)
 	return &Source{CACert: trusted, certDir: dir}, err
 }
 
-// readCertificates returns only the certificates in a PEM file.
-func readCertificates(file string) ([]byte, error) {
+// readTrusted returns only the certificates in a CA's PEM file, and in DER, those of them that aren't roots.
+func readTrusted(c *cli.Env, file string) (trusted []byte, intermediates [][]byte, err error) {
 	text, err := savedtext.ReadPEM(file)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	blocks, err := savedtext.PEMBlocks(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+		return nil, nil, fmt.Errorf("%s: %w", file, err)
 	}
 
 	var certificates [][]byte
 	for _, block := range blocks {
-		if block.Type == "CERTIFICATE" {
-			certificates = append(certificates, block.Bytes)
+		if block.Type != "CERTIFICATE" {
+			continue
+		}
+		certificates = append(certificates, block.Bytes)
+		if isIntermediate(block.Bytes) {
+			intermediates = append(intermediates, block.Bytes)
 		}
 	}
+
 	if len(certificates) == 0 {
-		return nil, fmt.Errorf("%s contains no certificate in PEM format", file)
+		return nil, nil, fmt.Errorf("%s contains no certificate in PEM format", file)
 	}
-	return encodeCertificates(certificates), nil
+	if len(intermediates) == len(certificates) {
+		c.Note("warning: " + cli.Printable(file) + " contains no root CA, so OpenSSL clients can't verify the nodes " +
+			"with it; append the root's certificate")
+	}
+	return encodeCertificates(certificates), intermediates, nil
+}
+
+func isIntermediate(der []byte) bool {
+	cert, err := x509.ParseCertificate(der)
+	return err == nil && !bytes.Equal(cert.RawIssuer, cert.RawSubject)
 }
 
 // Node returns a certificate that clients will accept for all of the hosts.
@@ -135,7 +151,9 @@ func (s *Source) pairOf(c *cli.Env, name string, hosts []string) (tls.Certificat
 	}
 
 	s.ca.limitLifetime(c, template)
-	return newPair(template, s.ca)
+	pair, err := newPair(template, s.ca)
+	pair.Certificate = append(pair.Certificate, s.intermediates...)
+	return pair, err
 }
 
 func readNodePair(dir, name string) (tls.Certificate, error) {
@@ -189,6 +207,13 @@ func (s *Source) explain(name string, err error) error {
 	if errors.As(err, new(x509.UnknownAuthorityError)) && s.ca == nil {
 		return cli.WithHints(err,
 			"save the root CA's certificate as ca.crt, and append any intermediates to "+name+".crt")
+	}
+
+	var invalid x509.CertificateInvalidError
+	forbidsName := errors.As(err, &invalid) && invalid.Reason == x509.CANotAuthorizedForThisName
+	if forbidsName && s.ca != nil {
+		return cli.WithHints(err, "the CA must permit each host, and also localhost, 127.0.0.1, and ::1; "+
+			"if it doesn't, issue the certificates yourself, and pass them with --cert-dir")
 	}
 	return err
 }

@@ -5,14 +5,16 @@ set -eu
 cd -- "$(dirname -- "$0")"
 
 fail() {
-	printf 'install.sh: %s\n' "$1" >&2
+	printf 'install.sh: %s\n' "$@" >&2
 	exit 1
 }
 
 [ "$(id -u)" = 0 ] || fail 'run this script with sudo'
 [ -d /etc/signet ] || fail "install Signet's package first"
 [ ! -e /var/lib/signet/raft ] ||
-	fail 'this machine already has a node; to replace it, stop the service and move /var/lib/signet aside'
+	fail 'this machine already has a node' \
+		'to change its configuration, edit /etc/signet/signet.hcl and restart the service' \
+		"to start over, stop the service and move /var/lib/signet aside; this discards the node's keys and data"
 [ -f tls.key ] || fail 'tls.key is missing, because this script removes it; copy the folder to this machine again'
 
 for file in signet.hcl tls.crt tls.key ca.crt; do

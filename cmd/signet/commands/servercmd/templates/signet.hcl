@@ -45,8 +45,8 @@ audit {
 #   unwrap = ["/usr/bin/signet-seal-cloud", "unwrap", "awskms://alias/signet?region=eu-west-1"]
 # }
 
-# A node without data joins only through these addresses. It needs the join token's file only if you add or replace it
-# later.
+# A node without data joins only through these addresses. The join token's file is needed only on a node that you
+# add or replace later.
 raft {
 {{- range .Nodes}}
   retry_join {
