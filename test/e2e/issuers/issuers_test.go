@@ -383,7 +383,7 @@ func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 				switch {
 				case strings.Contains(path, "/export/") || strings.Contains(path, "/backup/"):
 					apitest.WantError(t, r, 400, "export_refused")
-				case method == "GET":
+				case method == "GET" && !strings.HasSuffix(path, "/jwks"):
 					if apitest.WantStatus(t, r, 200); r.Text("data", "issuer") != name {
 						t.Errorf("%s %s: %s", method, path, r)
 					}

@@ -60,6 +60,12 @@ func TestVersionTransitionsOverHTTP(t *testing.T) {
 			return
 		}
 		r := n.Post(path+"/state", n.Root(), object{"version": number, "state": to, "reason": "a test"})
+		if kind == "transit" && from == "destroyed" && to == "compromised" { // this only records the leak
+			if apitest.WantStatus(t, r, 200); read() != from {
+				t.Errorf("%s is %s", key, read())
+			}
+			return
+		}
 		if slices.Contains(legalTransitions[kind][from], to) {
 			if apitest.WantStatus(t, r, 200); read() != to {
 				t.Errorf("%s is %s", key, read())
