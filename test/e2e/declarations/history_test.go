@@ -134,7 +134,7 @@ const withoutHistory = `
 	SecretIDRef RemountRequest UndeleteMountRequest InitRequest UnsealRequest RotationRequest MigrateSealRequest
 	GenerateRootRequest CeremonyCancel CeremonyShare RekeyRequest StepDownRequest JoinRequest AdmitRequest
 	JoinTokenRequest StandingJoinTokenRequest AutopilotConfigRequest MemberRequest RestoredKey
-	AuditAcknowledgeRequest`
+	AuditAcknowledgeRequest RevokeOrphanRequest`
 
 func TestEveryDeclaredObjectHasAHistory(t *testing.T) {
 	t.Parallel()
