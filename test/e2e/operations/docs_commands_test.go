@@ -174,7 +174,7 @@ func runPage(t *testing.T, page, script string) string {
 			script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())
 		} else {
 			administrator.LogIn(t, administrator.Server{Address: n.URL(), Root: n.Root()}, dir)
-			env = append(env, "SIGNET_ADDR="+n.URL()+","+n.URL())
+			env = append(env, "SIGNET_ADDR="+addressesFor(script, n))
 		}
 		script = strings.ReplaceAll(script, "http://127.0.0.1:8200", n.URL())
 	}
@@ -193,6 +193,17 @@ func runPage(t *testing.T, page, script string) string {
 	}
 	return string(out)
 }
+
+// addressesFor returns a list of addresses, as readers of the production guide have. A script that may generate an RSA
+// key gets a single address. With a list, each attempt has only a third of the time, which a busy machine can exceed.
+func addressesFor(script string, n *apitest.Node) string {
+	if generatesRSAKey.MatchString(script) {
+		return n.URL()
+	}
+	return n.URL() + "," + n.URL()
+}
+
+var generatesRSAKey = regexp.MustCompile(`--type[ =]rsa-|--alg[ =][RP]S[0-9]`)
 
 // gpgHome returns an empty directory for GnuPG, and stops its agent after the test.
 func gpgHome(t *testing.T) string {

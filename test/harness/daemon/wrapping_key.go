@@ -3,7 +3,9 @@ package daemon
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"time"
 )
@@ -24,6 +26,9 @@ const wrappingKeyReads = 7
 func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, error) {
 	for reads := 1; ; reads++ {
 		status, body, err := get()
+		if errors.Is(err, io.EOF) && reads < wrappingKeyReads {
+			continue // the server closes a connection whose response is overdue, but keeps generating the key
+		}
 		if err != nil {
 			return "", err
 		}
