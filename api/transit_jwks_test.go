@@ -114,8 +114,8 @@ func TestJWKSFollowsThePolicyForReadingTheKey(t *testing.T) {
 
 	root.Anonymous().Get("team/eu/keys/k/jwks").WantError(403, wire.InvalidToken, "")
 
-	root.Post("sys/policies/check", resttest.Fields{"policy": `path "team/eu/keys/k/jwks" { capabilities = ["read"] }`}).
-		WantWarning("remove /jwks")
+	const ownRule = `path "team/eu/keys/k/jwks" { capabilities = ["read"] }`
+	root.Post("sys/policies/check", resttest.Fields{"policy": ownRule}).WantWarning("remove /jwks")
 }
 
 func TestJWKSIsWithheldIfAVersionIsCompromisedMeanwhile(t *testing.T) {

@@ -64,8 +64,8 @@ type KeySetOptions struct {
 	// StartDuringOutage makes [Transit.KeySet] return an empty key set instead of an error if Signet is unreachable,
 	// sealed, or overloaded. It waits for Signet for at most five seconds, or until the deadline of its context.
 	//
-	// Until a refresh succeeds, the key set responds with 503, and its methods return [ErrKeySetStale]. Set OnError too,
-	// because a mistake such as a wrong key name can then show only after Signet returns.
+	// Until a refresh succeeds, the key set responds with 503, and its methods return [ErrKeySetStale]. Set OnError
+	// too, because a mistake such as a wrong key name can then show only after Signet returns.
 	StartDuringOutage bool
 }
 

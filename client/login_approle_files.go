@@ -170,7 +170,7 @@ func idsIn(text, field string) []string {
 		return []string{id}
 	}
 
-	if ids := savedtext.Labelled(text, field); ids != nil {
+	if ids := savedtext.Labelled(text, field); ids != nil { //nolint:misspell // the name is part of the SDK
 		return ids
 	}
 	return strings.Fields(savedtext.Secret(text))

@@ -30,7 +30,8 @@ func TestHashesFindAJWTOfATransitKey(t *testing.T) {
 			input = string(digest[:])
 		}
 		options := transit.SignOptions{Hash: "sha2-384", Marshaling: "jws", Prehashed: prehashed}
-		results, err := n.Transit.Sign(n.RootCall("x"), ref, options, []transit.Item{{Input: kmstest.Field(input)}}, false)
+		items := []transit.Item{{Input: kmstest.Field(input)}}
+		results, err := n.Transit.Sign(n.RootCall("x"), ref, options, items, false)
 		n.Succeeds(err)
 		return inputFor(sub) + "." + strings.TrimPrefix(results[0].Text, "vault:v1:")
 	}
