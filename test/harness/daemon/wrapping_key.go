@@ -27,7 +27,7 @@ func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, 
 	for reads := 1; ; reads++ {
 		status, body, err := get()
 		if errors.Is(err, io.EOF) && reads < wrappingKeyReads {
-			continue // the server closes a connection whose response is overdue, but keeps generating the key
+			continue // the server closes the connection if even its timeout error is overdue
 		}
 		if err != nil {
 			return "", err
