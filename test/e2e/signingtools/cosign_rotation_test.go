@@ -58,5 +58,8 @@ func TestCosignAcrossALeadTime(t *testing.T) {
 	wantSignatureBy(2)
 
 	h.run("signet key config images --latest-is-signing=false")
+	h.fails("getting public key", cosignSign) // the latest version is destroyed, so it isn't published
+
+	h.run("signet key rotate images")
 	h.fails("invalid signature", cosignSign)
 }

@@ -234,6 +234,14 @@ func (a *recordedExchange) again(t *testing.T, n *apitest.Node) {
 	want := apitest.Reply{Body: a.Data}.At()
 	if key, ok := want.(map[string]any); ok { // what a type of key supports may grow
 		maps.DeleteFunc(key, func(name string, value any) bool { return strings.HasPrefix(name, "supports_") && value == false })
+
+		// The recording is a plain read, which withholds the public key of a version that isn't published.
+		versions, _ := key["keys"].(map[string]any)
+		for _, version := range versions {
+			if fields, ok := version.(map[string]any); ok && fields["public_key"] == "" {
+				delete(fields, "public_key")
+			}
+		}
 	}
 	if where := fixture.MissingField(want, r.At("data")); where != "" {
 		t.Errorf("%s %s: data%s is not what it was: %s, and was %s", a.Method, a.Path, where, r, a.Data)
