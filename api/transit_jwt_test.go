@@ -37,7 +37,7 @@ func verifyWithJWKS(jwks *resttest.Response, alg, token string) error {
 		return err
 	}
 
-	parsed, err := gojose.ParseSigned(token, []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(alg)})
+	parsed, err := gojose.ParseSignedCompact(token, []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(alg)})
 	if err != nil {
 		return err
 	}

@@ -260,7 +260,7 @@ func (s identityServer) token() (*jose.JSONWebSignature, error) {
 		return nil, err
 	}
 	token, _ := fields[s.field].(string)
-	return jose.ParseSigned(token, []jose.SignatureAlgorithm{jose.RS256})
+	return jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.RS256})
 }
 
 func (s identityServer) keys() (*jose.JSONWebKeySet, error) {
