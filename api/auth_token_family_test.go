@@ -87,7 +87,10 @@ func TestLookupCountsWhatARevocationTakes(t *testing.T) {
 	root.As(parent).CreateToken(`{"no_parent":true}`)
 	root.As(parent).CreateToken(`{"type":"batch"}`)
 	lookUpSelf(root, root.As(parent).CreateToken(`{"num_uses":1}`))
-	fromConsole := openTestSession(t, root, parent).Post("auth/token/create", `{"display_name":"ci"}`).Token()
+
+	// A session's responses are checked for tokens by default, but this one is meant to contain a new token.
+	session := openTestSession(t, root, parent).WithCheck(nil)
+	fromConsole := session.Post("auth/token/create", `{"display_name":"ci"}`).Token()
 
 	accessor := root.As(parent).Get("auth/token/lookup-self").
 		WantValue("data.descendants.count", "3").
