@@ -46,8 +46,7 @@ func TestGrantAccessForADenial(t *testing.T) {
 	p.Press("j", "Enter")
 	p.Click("Grant access")
 	p.Await("Request from role orders", "lacks update on transit/keys/cards/rotate", "Review the policy orders",
-		"Who has this policy Roles billing, orders", "The draft allows it")
-	p.lacks("administrative access")
+		"Who has this policy Roles billing, orders", "The draft allows it", "administrative access")
 	p.check("grant-denied")
 	wantStatus(t, rotate(), http.StatusForbidden)
 	p.saveDraft()
@@ -66,6 +65,11 @@ func TestGrantAccessForADenial(t *testing.T) {
 			t.Errorf("%s after the grant: %s", c.path, r)
 		}
 	}
+
+	// Using a key isn't administration.
+	p.openDenial(t, n.Post("transit/decrypt/cards", orders, object{"ciphertext": "vault:v1:AAAA"}))
+	p.Await("lacks update on transit/decrypt/cards", "The draft allows it")
+	p.lacks("administrative access")
 
 	// The record doesn't show that this option needs sudo.
 	n.Policy("orders", `path "transit/keys/cards/state" { capabilities = ["update"] }`)
