@@ -21,17 +21,17 @@ type AccessData struct {
 	Tokens     AccessTokens  `json:"tokens"`           // The number of service tokens that have access now.
 	Incomplete bool          `json:"incomplete"`       // Whether the result is known to leave something out.
 	Caveats    []string      `json:"caveats,omitzero"` // A sentence for each reason why the result is incomplete.
-	// The policies and roles that can get more access by creating another token.
+	// The policies and roles that can get more access with another credential, such as a new token or secret ID.
 	Indirect []IndirectAccess `json:"indirect,omitempty"`
 	// The key's approval rule, if it has one. Every caller with `sign` then needs an approved request too.
 	ApprovalRule *ApprovalRule `json:"approval_rule,omitzero"`
 }
 
-// IndirectAccess is a policy or role whose tokens can create a token with more access than their own.
+// IndirectAccess is a policy or role whose tokens can get a credential with more access than their own.
 type IndirectAccess struct {
 	Kind string `json:"kind" enum:"policy role"` // Whether this is a policy or a role.
 	AccessEntry
-	Via []string `json:"via"` // Up to ten paths at which it can create such a token, directly or in several steps.
+	Via []string `json:"via"` // Up to ten paths at which it can take the first step toward such a credential.
 }
 
 // AccessEntry is a policy, role, application, or OAuth client that has access.
@@ -51,7 +51,7 @@ type AccessTokens struct {
 	Total       int            `json:"total"`        // The number of tokens with any access, including root tokens.
 	Root        int            `json:"root"`         // The number of root tokens.
 	ByOperation map[string]int `json:"by_operation"` // The number of tokens that are allowed each operation.
-	// The number of tokens that can get more access by creating another token.
+	// The number of tokens that can get more access with another credential.
 	Indirect int `json:"indirect,omitzero"`
 	// The entries of `caveats` that affect only these counts, and not the lists.
 	Caveats []string `json:"caveats,omitzero"`

@@ -7,5 +7,7 @@
 // A test in package api checks this against the route table, and lists the routes that are left out.
 //
 // Start reading at [Service.Lookup]. target.go lists the requests, and evaluate.go applies policies to them.
-// creation.go finds the access that callers can gain by creating tokens.
+// creation.go finds the access that callers can gain with other credentials, and logins.go and signers.go list the
+// requests that yield a login's credential. A test in package api requires every route that issues a credential to be
+// either followed or left out for a stated reason.
 package whocan

@@ -31,32 +31,36 @@ type evaluator struct {
 
 	// relevant has the sorted policies whose best rule for some request grants a needed capability. The
 	// deciding rule of a set is also the best rule of its own policy, so a set without these allows nothing.
-	relevant []string
-	// creators is like relevant, for the requests that create tokens.
-	creators []string
-	alone    map[string]policy.Caller // a policy in relevant or creators → a caller with only that policy
+	relevant    []string
+	policyNames []string                 // all policies, sorted
+	alone       map[string]policy.Caller // a policy → a caller with only that policy
 }
 
 func newEvaluator(ctx context.Context, s *state.State, t *target) *evaluator {
 	e := &evaluator{target: t, ctx: ctx, state: s, bySet: map[string]rights{}, alone: map[string]policy.Caller{}}
-	creations := creationRequests(s)
-	for _, name := range s.PolicyNames() {
-		if ctx.Err() != nil {
-			break
-		}
+	e.policyNames = s.PolicyNames()
+	for _, name := range e.policyNames {
+		e.alone[name] = e.caller([]string{name})
+	}
 
-		caller := e.caller([]string{name})
-		helps := func(r request) bool { return caller.ACL.Capabilities(r.path)&r.need != 0 }
-		if slices.ContainsFunc(t.requests, helps) {
-			e.relevant = append(e.relevant, name)
-			e.alone[name] = caller
-		}
-		if slices.ContainsFunc(creations, helps) {
-			e.creators = append(e.creators, name)
-			e.alone[name] = caller
+	e.relevant = e.helping(t.requests...)
+	return e
+}
+
+// helping returns the sorted policies whose best rule for one of the requests grants a needed capability.
+func (e *evaluator) helping(requests ...request) (names []string) {
+	if e.ctx.Err() != nil {
+		return nil
+	}
+
+	for _, name := range e.policyNames {
+		acl := e.alone[name].ACL
+		helps := func(r request) bool { return acl.Capabilities(r.path)&r.need != 0 }
+		if slices.ContainsFunc(requests, helps) {
+			names = append(names, name)
 		}
 	}
-	return e
+	return names
 }
 
 // caller returns a caller with the named policies.

@@ -1,6 +1,7 @@
 package whocan
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -31,7 +32,7 @@ func (l *lookup) list(all []wire.AccessEntry, e wire.AccessEntry, r rights) []wi
 	return append(all, e)
 }
 
-// listIndirect notes what e gains by creating tokens, if anything.
+// listIndirect notes what e gains with other credentials, if anything.
 func (l *lookup) listIndirect(kind string, e wire.AccessEntry, g gain) {
 	if g.operations != 0 {
 		e.Operations = l.names(g.operations)
@@ -55,8 +56,8 @@ func (l *lookup) policies() (all []wire.AccessEntry) {
 	for _, name := range l.relevant {
 		all = l.list(all, wire.AccessEntry{Name: name}, rights{operations: l.rightsOf(name).operations})
 	}
-	for _, name := range l.creators {
-		l.listIndirect("policy", wire.AccessEntry{Name: name}, l.creation.gainOfToken([]string{name}))
+	for _, name := range slices.Sorted(maps.Keys(l.creation.creators)) {
+		l.listIndirect("policy", wire.AccessEntry{Name: name}, l.creation.gainOfToken([]string{name}, true))
 	}
 	return all
 }
@@ -64,7 +65,7 @@ func (l *lookup) policies() (all []wire.AccessEntry) {
 func (l *lookup) roles() (all []wire.AccessEntry) {
 	for _, m := range l.view.Mounts().All() {
 		add := func(name string, s *authstate.TokenSettings, r rights, g gain, closed bool) {
-			if r.operations != 0 && s.YieldsBatch(m) {
+			if r.operations|g.operations != 0 && s.YieldsBatch(m) {
 				l.tokenCaveat("a role at " + m.Name() + " issues batch tokens, which aren't stored and can't be counted")
 			}
 			if s.Application != "" {
@@ -75,19 +76,8 @@ func (l *lookup) roles() (all []wire.AccessEntry) {
 			all = l.list(all, e, r)
 			l.listIndirect("role", e, g)
 		}
-		addLogin := func(name string, s *authstate.TokenSettings, closed bool) {
-			policies := s.LoginPolicies(l.view.Application(s.Application))
 
-			var g gain
-			if canCreate := s.Uses == 0 && !s.YieldsBatch(m); canCreate {
-				g = l.creation.gainOfToken(policies)
-			}
-			add(name, s, l.rightsOf(policies...), g, closed)
-		}
-
-		switch {
-		case m.Deleted != 0:
-		case m.Type == mounts.TokenMount:
+		if m.Type == mounts.TokenMount {
 			for _, name := range l.view.TokenRoleNames() {
 				role, s := l.view.TokenRole(name), new(authstate.TokenSettings)
 				if authstate.NamesBatch(role.TokenType) {
@@ -96,15 +86,10 @@ func (l *lookup) roles() (all []wire.AccessEntry) {
 				r, g := l.creation.ofTokenRole(name)
 				add(name, s, r, g, false)
 			}
-		case m.Type == mounts.AppRoleMount:
-			for _, name := range l.view.AppRoleNames(m) {
-				s := &l.view.AppRole(m.RoleName(name)).TokenSettings
-				addLogin(name, s, false)
-			}
-		case m.IsExternal():
-			for _, role := range l.view.ExternalRoles(m) {
-				addLogin(role.ShortName(), &role.TokenSettings, role.Closed)
-			}
+		}
+		for _, role := range l.creation.logins[m.UUID] {
+			g := l.creation.gainOfToken(role.policies, role.createsTokens())
+			add(role.name, role.settings, l.rightsOf(role.policies...), g, role.closed)
 		}
 	}
 	return all
@@ -157,7 +142,7 @@ func (l *lookup) tokens(now int64) wire.AccessTokens {
 	out, counts := wire.AccessTokens{ByOperation: map[string]int{}}, map[operationSet]int{}
 	out.Total = l.view.CountTokens(func(t *authstate.Token) bool {
 		allowed := l.rightsOf(t.Policies...).operations
-		gains := t.Uses == 0 && l.creation.gainOfToken(t.Policies).operations != 0
+		gains := l.creation.gainOfToken(t.Policies, t.Uses == 0).operations != 0
 		if allowed == 0 && !gains {
 			return false
 		}

@@ -50,7 +50,7 @@ func (s *Service) Lookup(ctx context.Context, c *node.Call, req wire.AccessReque
 			Tokens:       l.tokens(c.Now()),
 			ApprovalRule: t.approvalRule,
 		}
-		out.Indirect = shorten(s, t, "token creators", l.indirect)
+		out.Indirect = shorten(s, t, "indirect callers", l.indirect)
 		if ctx.Err() != nil {
 			t.caveat("the lookup ran out of time, so all lists and counts may be too small")
 		}

@@ -62,6 +62,16 @@ func (t *target) names(set operationSet) (names []string) {
 	return names
 }
 
+// requestsOf returns the requests that perform one of the operations.
+func (t *target) requestsOf(operations ...string) (requests []request) {
+	for _, r := range t.requests {
+		if slices.Contains(operations, t.names(r.operation)[0]) {
+			requests = append(requests, r)
+		}
+	}
+	return requests
+}
+
 func (t *target) caveat(text string) {
 	if !slices.Contains(t.caveats, text) {
 		t.caveats = append(t.caveats, text)

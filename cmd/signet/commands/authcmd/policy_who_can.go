@@ -20,8 +20,11 @@ func newPolicyWhoCanCommand(c *cli.Env) *cobra.Command {
 		Long: `Lists the policies, roles, applications, and OAuth clients that can use a key,
 an issuer, or a profile, and counts the service tokens that can. Signet
 evaluates the policies as it does for a request, including their deny rules.
-It also lists who can get more access by creating another token, and shows the
-key's approval rule.
+It shows the key's approval rule, too.
+
+The command also lists who can get a credential with more access, for example
+by creating a token or a role's secret ID. It describes the present, and can't
+show who had access on an earlier date.
 
 Exits with 5 if the result is incomplete. Requires update and sudo on
 sys/policies/access.`,
@@ -141,7 +144,8 @@ func printIndirectAccess(w io.Writer, found wire.AccessData) error {
 		return nil
 	}
 
-	rows := []cli.Row{{"KIND", "NAME", "ADDED OPERATIONS", "CREATES A TOKEN AT"}}
+	via := cli.Variant{Piped: "CREATES A TOKEN AT", Terminal: "GETS A CREDENTIAL AT"}
+	rows := []cli.Row{{"KIND", "NAME", "ADDED OPERATIONS", via}}
 	for _, e := range found.Indirect {
 		rows = append(rows, cli.Row{"indirect-" + e.Kind, path.Join(e.Mount, e.Name), describeOperations(e.AccessEntry), e.Via})
 	}

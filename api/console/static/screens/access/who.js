@@ -43,7 +43,7 @@ const Row = ({ name, to, application, blocked, method, mount, operations, polici
     <td><div class="labels">${operations.map((id) => html`<${Tag}>${operationNames[id] ?? capital(id)}<//>`)}</div></td>
     <td data-label=${policies && "Policy"}>
       ${policies && links(policies, "policies")}
-      ${via && html`<small>Can create a token at ${via.map((one, i) => [i > 0 && ", ", code(one)])}</small>`}
+      ${via && html`<small>Can get a credential at ${via.map((one, i) => [i > 0 && ", ", code(one)])}</small>`}
     </td>
   </tr>`;
 
@@ -63,7 +63,7 @@ function Holders({ access }) {
       </p>`}
     <p class="foot">
       Live service tokens with access: ${number(tokens.total)}, including ${count(tokens.root, "root token")}.
-      ${tokens.indirect > 0 && ` ${count(tokens.indirect, "token")} can create a token with more access.`}
+      ${tokens.indirect > 0 && ` ${count(tokens.indirect, "token")} can get a credential with more access.`}
       ${" "}Batch tokens aren't counted, and keep their policies until they expire.
     </p>
     ${rule && html`
