@@ -25,7 +25,7 @@ type InventoryQuery struct {
 	Sort  string // a column, such as "last-used"; a leading "-" reverses the order
 
 	Offset, Limit int  // a Limit of 0 means all keys
-	KeysOnly      bool // omit late rotations, root tokens, and shared keys
+	KeysOnly      bool // omit late rotations, root tokens, shared keys, and credentials that never expire
 
 	// Usage is "keys" to count the uses of each key, "operations" to also count them by operation, or "versions" to
 	// also count them by key version, which requires Key. The remaining fields require Usage.

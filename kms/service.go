@@ -104,7 +104,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Ceremony = ceremony.New(n, s.Sealing, rootKey)
 	s.Sys = sys.New(n, s.Sealing, s.Snapshot)
 	s.Wrapping = wrapping.New(n)
-	s.AuditQuery = auditquery.New(n)
+	s.AuditQuery = auditquery.New(n, s.Auth)
 	s.WhoCan = whocan.New(n)
 	s.Proof = proof.New(n, s.Checkpoints, s.Cosign)
 	s.Tiles = tiles.New(n, s.Checkpoints, s.Cosign)

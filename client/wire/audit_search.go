@@ -46,7 +46,7 @@ type AuditNode struct {
 	LastSeq uint64     `json:"last_seq,omitzero"`
 	Oldest  time.Time  `json:"oldest,omitzero"` // The time of the record at `first_seq`.
 	UpTo    time.Time  `json:"up_to,omitzero"`  // The node's time when `last_seq` was its newest record.
-	Gaps    []AuditGap `json:"gaps,omitzero"`   // The unreadable records that this page skipped.
+	Gaps    []AuditGap `json:"gaps,omitzero"`   // The records that this page may lack. Later pages can repeat a gap.
 }
 
 // Values of AuditNode.Why.
@@ -62,9 +62,11 @@ const (
 
 // AuditGap is a range of records that couldn't be searched.
 type AuditGap struct {
-	From  uint64 `json:"from"`  // The first sequence number in the gap.
-	To    uint64 `json:"to"`    // The last sequence number in the gap.
-	Cause string `json:"cause"` // Why the records are unreadable: `pruned`, `missing`, or `damaged`.
+	From uint64 `json:"from"` // The first sequence number in the gap.
+	To   uint64 `json:"to"`   // The last sequence number in the gap.
+	// Why the records are unreadable: `pruned`, `missing`, `damaged`, or `lost` with the audit directory or the end of
+	// the log.
+	Cause string `json:"cause"`
 
 	Earliest time.Time `json:"earliest,omitzero"` // The time at which the gap starts. It is absent if it is unknown.
 	Latest   time.Time `json:"latest,omitzero"`   // The time at which the gap ends. It is absent if it is unknown.
@@ -128,6 +130,8 @@ type AuditInventory struct {
 	Searches []AuditSearcher `json:"searches"`
 	// The private keys that are both a transit key and an issuer's key. Releases before 0.7.0 omit this field.
 	SharedKeys []SharedKey `json:"shared_keys"`
+	// The credentials that have no end date. It is absent with `keys_only`, and in releases before 0.8.0.
+	NeverExpiring *NeverExpiring `json:"never_expiring,omitzero"`
 	// A summary of the keys on all pages. It is absent if the request has no parameters.
 	Totals AuditKeyTotals `json:"totals,omitzero"`
 	// The period and the logs that were counted, if the request has the `usage` parameter.
@@ -146,9 +150,10 @@ type AuditSearcher struct {
 // AuditKey is a transit key or an issuer's key.
 type AuditKey struct {
 	// The name of the key. It starts with the mount's path, unless that is `transit/`.
-	Name       string    `json:"name"`
-	Kind       string    `json:"kind"`                 // Either `transit` or `issuer`.
-	Created    time.Time `json:"created"`              // When the key was created.
+	Name string `json:"name"`
+	Kind string `json:"kind"` // Either `transit` or `issuer`.
+	// When the key was created. For a key from a key backup, this is the date of its oldest version.
+	Created    time.Time `json:"created"`
 	Owner      string    `json:"owner,omitzero"`       // The owner of a transit key, if it has one.
 	FormerName string    `json:"former_name,omitzero"` // The key's name before its mount last moved.
 	// When the key's mount was last moved or undeleted, if the key existed then. Earlier records of the key may have

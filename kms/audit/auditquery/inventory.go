@@ -50,6 +50,9 @@ func (s *Service) Inventory(ctx context.Context, c *node.Call, rawQuery string) 
 		if q.detailed {
 			out.Keys, out.Totals = q.page(out.Keys)
 		}
+		if !q.keysOnly {
+			out.NeverExpiring = s.auth.NeverExpiring(c)
+		}
 
 		s.mu.Lock()
 		defer s.mu.Unlock()

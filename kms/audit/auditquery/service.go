@@ -8,6 +8,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/signet-kms/signet/audit/search"
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 )
@@ -29,6 +30,7 @@ const needed = policy.Read | policy.Sudo
 // Service answers questions about the audit logs. It is safe for concurrent use.
 type Service struct {
 	node      *node.Node
+	auth      *auth.Service
 	self      string
 	scanTime  time.Duration
 	maxGroups int
@@ -45,10 +47,11 @@ type Service struct {
 }
 
 // New returns the service and registers its peer handler.
-func New(n *node.Node) *Service {
+func New(n *node.Node, tokens *auth.Service) *Service {
 	s := &Service{
 		node: n, self: n.Store.Identity().NodeID, scanTime: scanTime, maxGroups: maxGroups, totals: search.NewTotals(n.Audit),
 		scans: make(chan struct{}, maxScans), hashes: rate.NewLimiter(hashesPerSecond, hashBurst),
+		auth: tokens,
 	}
 	n.Replica.HandlePeer(opQuestion, s.handlePeer)
 	return s

@@ -34,6 +34,8 @@ type report struct {
 
 	Keys    []wire.AuditKey `json:"keys,omitzero"` // nil if the server is too old to describe them
 	Changes []callerTally   `json:"changes"`
+
+	NeverExpiring *wire.NeverExpiring `json:"never_expiring,omitzero"` // nil if the server is too old to list them
 }
 
 // callerTally counts one caller's requests of one kind.
@@ -53,30 +55,42 @@ which keys weren't used, and how many tokens and denied requests each caller
 had. It also lists the rotations that are overdue now, and the root tokens that
 exist now. For keys that need approval, it shows the rules and who approved
 whose signatures. If a transit key has the same private key as an issuer, the
-report lists it under "shared keys". It ends with the key inventory and the
-number of changes that each caller made.
+report lists it under "shared keys". It ends with the key inventory, the
+number of changes that each caller made, and the credentials that never expire.
 
 The inventory covers all mounts and issuers. It shows each key's type, whether
 it is quantum-safe, its owner, age, rotations, last use, and approval rule. To
 print only the inventory, pass --keys, or a flag that selects or sorts keys.
 The period then defaults to 90 days instead of 30.
 
+To print only the tokens, secret IDs, and other credentials that never expire,
+pass --never-expiring. The list has their accessors, but never their values.
+
 Exits with 5 if records may be missing from the result. Requires read and sudo
 on sys/audit/count and sys/audit/inventory.`,
 		Example: `  signet audit report --since 30d -o csv > report.csv
   signet audit report --keys -o csv > keys.csv
   signet audit report --only unused
-  signet audit report --key orders`,
+  signet audit report --key orders
+  signet audit report --never-expiring`,
 	}
 	flags := &filterFlags{since: "30d"}
 	flags.addScope(cmd)
 	inventory := addInventoryFlags(cmd, flags)
-	cmd.PreRun = func(*cobra.Command, []string) {
+	neverExpiring := cmd.Flags().Bool(neverExpiringFlag, false, "print only the credentials that never expire")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if *neverExpiring {
+			return checkNeverExpiringAlone(cmd)
+		}
 		if inventory.given() && !cmd.Flags().Changed("since") {
 			flags.since = "" // the server's default
 		}
+		return nil
 	}
 	return action(c, cmd, flags, func(ctx context.Context, r *run) error {
+		if *neverExpiring {
+			return r.reportNeverExpiring(ctx)
+		}
 		if inventory.given() {
 			return r.reportKeys(ctx, inventory.query)
 		}

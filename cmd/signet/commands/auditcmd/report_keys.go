@@ -57,6 +57,7 @@ func (r *run) startReport(ctx context.Context) (*report, []wire.AuditKey, error)
 		LateRotations: inventory.LateRotations,
 		RootTokens:    inventory.RootTokens,
 		SharedKeys:    inventory.SharedKeys,
+		NeverExpiring: inventory.NeverExpiring,
 	}
 	if !oldServer {
 		rep.Keys = inventory.Keys

@@ -78,7 +78,11 @@ func (rep *report) sections(inventory func([]wire.AuditKey) section) []section {
 	changes := sectionOf("changes", cli.Row{"who", "operation", "requests", "last"}, rep.Changes, func(t callerTally) cli.Row {
 		return cli.Row{t.Who, t.Operation, t.Requests, t.Last}
 	})
-	return append(sections, changes)
+	sections = append(sections, changes)
+	if rep.NeverExpiring != nil {
+		sections = append(sections, lastingSectionWithOmitted(rep.NeverExpiring))
+	}
+	return sections
 }
 
 // sharedKeysSection has a row for each version of a transit key that can sign an issuer's tokens.
