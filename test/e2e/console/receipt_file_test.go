@@ -138,6 +138,17 @@ func TestReceiptCheckComparesFilesLikeTheCLI(t *testing.T) {
 	}
 
 	p.ChooseFiles("Choose signed file", in("InRelease"))
+	for _, test := range []struct{ approvers, minimum, text string }{
+		{"ann, bob, cy", "", "lacks the approval of cy"},
+		{"ann, ann, Ann, cy", "2", "has it from 1"},
+		{"ann, Ann", "2", "that many different people"},
+		{"ann, bob, cy", "0", "at least 1"},
+		{"ann, bob, cy", "2", "The receipt is valid"},
+	} {
+		p.Fill("Approvers", test.approvers)
+		p.Fill("Minimum number", test.minimum)
+		p.Await(test.text)
+	}
 	p.Await("Approved by", "ann and bob")
 	p.showsMarkupAsText()
 	p.check("receipt-approval")

@@ -166,6 +166,6 @@ func TestApprovalGuide(t *testing.T) {
 	)
 	check := approvalGuideBlock(t, "check-receipt")
 	t.Log(outsider.run(check))
-	outsider.fails("cy@example.com", replaceInGuide(t, check, "bob@", "cy@"))
+	outsider.fails("has it from 1", replaceInGuide(t, check, "bob@", "dee@"))
 	outsider.fails("InRelease", "sed -i.old s/^Date/Data/ deb/InRelease\n"+check)
 }

@@ -20,7 +20,9 @@ async function rootOf(leaf, index, size, proof) {
 async function openCheckpoint(note, trust) {
   const log = trust.logs.find((one) => note.startsWith(one.name + "\n"));
   if (!log) {
-    throw new Error("the trust file has no key for this log. It may be older than the node, or from another cluster");
+    throw new Error("the trust file has no key for this log. The receipt is from another cluster, or from a node " +
+      "that was added or replaced later. Ask whoever gave you the trust file for a current one, and don't accept " +
+      "one that comes with the receipt");
   }
   const { text, signers, unknown } = await openNote(note, [log, ...trust.witnesses], "the checkpoint");
   if (!signers.some((one) => one.type === logKey)) {

@@ -7,6 +7,7 @@ import { FileButton } from "../parts/layout.js";
 import { takeOver } from "../parts/storage.js";
 import { Text, capital, count, number } from "../parts/text.js";
 import { Time } from "../parts/time.js";
+import { parseRequirement, whyUnmet } from "../proof/approvers.js";
 import { Mismatch } from "../proof/openpgp.js";
 import { openReceipts } from "../proof/receipt.js";
 import { decodeFile } from "../proof/saved.js";
@@ -23,22 +24,32 @@ const caveats = {
   read_back: "The node hashed the record from disk after a restart, so a change while it was stopped wouldn't show.",
 };
 
-async function compare(receipts, file, signature) {
+/** Returns a failure unless every receipt has the required approvers. */
+function requireApprovers(result, requirement) {
+  const reason = result.proven.map((receipt) => whyUnmet(receipt, requirement)).find(Boolean);
+  return reason ? { failure: "The required approvals are missing", reason } : result;
+}
+
+async function compare(receipts, file, signature, requirement) {
+  // Several receipts can cover one file, and it is enough if one of them meets the requirement.
+  const meeting = receipts.filter((receipt) => !whyUnmet(receipt, requirement));
   try {
-    const { receipt, what, subjects } = await findCovering(receipts, file, signature);
-    return { proven: [receipt], covers: what, subjects };
+    const { receipt, what, subjects } = await findCovering([...meeting, ...receipts], file, signature);
+    return requireApprovers({ proven: [receipt], covers: what, subjects }, requirement);
   } catch (error) {
     return { failure: error instanceof Mismatch && "The receipt doesn't cover this file", reason: error.message };
   }
 }
 
-async function examine(receipt, trustFile, file, signature) {
+async function examine(receipt, trustFile, file, signature, approvers, minimum) {
   let trust;
   try {
     if (!crypto.subtle) throw new Error("your browser checks signatures only over HTTPS or on localhost");
+    const requirement = parseRequirement(approvers, minimum);
     trust = await parseTrust(trustFile);
     const proven = await openReceipts(receipt, trust);
-    return file || signature ? compare(proven, file, signature) : { proven };
+    return file || signature ? compare(proven, file, signature, requirement)
+      : requireApprovers({ proven }, requirement);
   } catch ({ name, message }) {
     if (name === "NotSupportedError") return { reason: "your browser doesn't support Ed25519" };
     return { failure: trust && "The receipt is not valid", reason: message };
@@ -118,7 +129,9 @@ export function ReceiptCheck() {
   const [trust, setTrust] = useState("");
   const [file, setFile] = useState();
   const [signature, setSignature] = useState();
-  const inputs = [receipt, trust, file, signature];
+  const [approvers, setApprovers] = useState("");
+  const [minimum, setMinimum] = useState("");
+  const inputs = [receipt, trust, file, signature, approvers, minimum];
   const complete = receipt.trim() && trust.trim();
   const checked = useResult(() => complete && examine(...inputs), inputs);
   const result = complete && checked || { reason: complete ? "the check is running" : "add a receipt and a trust file" };
@@ -139,6 +152,14 @@ export function ReceiptCheck() {
           hint="The file that was published, such as an archive, a checksum file, or InRelease." />
         <${FileInput} label="signature" file=${signature} onChange=${setSignature}
           hint="Only needed for a detached OpenPGP signature or a cosign bundle." />
+      </div>
+    <//>
+    <${Section} title="Required approvals" about="Optional">
+      <div class="halves">
+        <${Field} label="Approvers" value=${approvers} onChange=${setApprovers}
+          hint="The exact names of the people whose approval counts, separated by commas." />
+        <${Field} label="Minimum number" value=${minimum} onChange=${setMinimum} inputmode="numeric"
+          hint="How many of them must have approved. Leave it empty to require all of them." />
       </div>
     <//>
     ${result.proven?.length === 1 && html`

@@ -64,7 +64,9 @@ as InRelease. For a detached OpenPGP signature or a cosign bundle, add
 --signature-file. Without a file, every receipt must meet the requirements.`,
 		Example: `  signet audit check-receipt receipt.txt --trust trust.txt
   signet audit check-receipt receipts.txt --trust trust.txt --file InRelease \
-    --require-key release.asc --require-approver ana@example.com`,
+    --require-key release.asc --require-approver ana@example.com
+  signet audit check-receipt receipts.txt --trust trust.txt --file app.tar \
+    --require-key release.pem --require-approver ana,bob,cy --min-approvers 2`,
 	}
 	var check receiptCheck
 	addSingleFlag(cmd, &check.trustFile, "trust",
@@ -95,7 +97,7 @@ func (k *receiptCheck) checkUsage(cmd *cobra.Command, receiptName string) error 
 	if k.trustFile == "" {
 		return cli.UsageError("--trust is missing; it names the file with the cluster's public keys, "+
 			"which are needed to detect a forged receipt",
-			"create the trust file with: signet audit trust > FILE")
+			"ask the cluster's operators for the trust file, which they create with: signet audit trust > FILE")
 	}
 
 	inputs := []string{receiptName, k.trustFile, k.files.file, k.files.signatureFile, k.required.key}
@@ -137,7 +139,7 @@ func (k *receiptCheck) open(c *cli.Env, name string) ([]checkedReceipt, error) {
 	}
 	receipts, err := trust.OpenReceipts(text)
 	if err != nil {
-		return nil, rejection{verdict.Explain(err)}
+		return nil, rejection{explainToVerifier(err)}
 	}
 
 	var all []checkedReceipt
@@ -149,6 +151,16 @@ func (k *receiptCheck) open(c *cli.Env, name string) ([]checkedReceipt, error) {
 		all = append(all, checkedReceipt{Valid: true, Receipt: receipt, Approval: record.approvedSignature(), fields: record})
 	}
 	return all, nil
+}
+
+// explainToVerifier is like verdict.Explain, for someone who may have no access to the cluster.
+func explainToVerifier(err error) string {
+	if !errors.Is(err, auditproof.ErrUnknownLog) {
+		return verdict.Explain(err)
+	}
+	return err.Error() + "; the receipt is from another cluster, or from a node that was added or replaced after " +
+		"the trust file was saved; ask whoever gave you the trust file for a current one, and don't accept one " +
+		"that comes with the receipt; the cluster's operators create it with: signet audit trust"
 }
 
 func (k *receiptCheck) requireAll(receipts []checkedReceipt) (checkedReceipt, error) {

@@ -2,7 +2,10 @@ package auditcmd
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +18,7 @@ import (
 type requirements struct {
 	key            string
 	approvers      []string
+	minApprovers   int // how many of approvers are enough, or 0 for all
 	listedDigest   bool
 	login          string
 	requesterLogin string
@@ -27,6 +31,10 @@ func (q *requirements) addFlags(cmd *cobra.Command) {
 		"require a signature by this `key`: a kid, or a file with a public key or a certificate")
 	cmd.Flags().StringArrayVar(&q.approvers, "require-approver", nil,
 		"require the approval of the person with this exact `name`; repeat it to require several people")
+	cmd.Flags().Func("min-approvers",
+		"require only this `number` of the people that --require-approver names (default: all of them)",
+		q.setMinApprovers)
+	cli.Single(cmd, "min-approvers")
 	cmd.Flags().BoolVar(&q.listedDigest, "require-listed-digest", false,
 		"require that the approvers approved this digest, not just a number of signatures")
 	addSingleFlag(cmd, &q.login, "require-login-fingerprint",
@@ -41,6 +49,16 @@ func addSingleFlag(cmd *cobra.Command, to *string, name, help string) {
 	cli.Single(cmd, name)
 }
 
+func (q *requirements) setMinApprovers(text string) error {
+	n, err := strconv.Atoi(strings.TrimSpace(text))
+	if err != nil || n < 1 {
+		return errors.New("must be a whole number, and at least 1")
+	}
+
+	q.minApprovers = n
+	return nil
+}
+
 // resolve validates the flags, and reads the key's file.
 func (q *requirements) resolve(c *cli.Env) (err error) {
 	var names []string
@@ -53,6 +71,13 @@ func (q *requirements) resolve(c *cli.Env) (err error) {
 		return cli.UsageError("--require-approver has an empty name", "check for a shell variable that isn't set")
 	}
 	q.approvers = names
+
+	if people := countPeople(names); q.minApprovers > people {
+		return cli.UsageError(
+			fmt.Sprintf("--min-approvers is %d, but --require-approver names %s",
+				q.minApprovers, cli.Count(people, "person", "people").Terminal),
+			"name everyone whose approval counts; names that differ only in case are one person")
+	}
 
 	if q.key != "" {
 		q.keys, err = readKeySet(c, q.key)
@@ -95,11 +120,8 @@ func (q *requirements) checkApproval(s *approvedSignature) error {
 		return reject("the receipt is authentic, but its record isn't of an approved signature of a file")
 	}
 
-	for _, name := range q.approvers {
-		if !slices.Contains(s.Approvers, name) {
-			return reject("%s didn't approve the signature; its approvers are %s",
-				name, strings.Join(s.Approvers, ", "))
-		}
+	if err := q.checkApprovers(s.Approvers); err != nil {
+		return err
 	}
 
 	switch {
@@ -113,4 +135,35 @@ func (q *requirements) checkApproval(s *approvedSignature) error {
 		return reject("the requester's login fingerprint is %s, which isn't the required one", s.RequesterLogin)
 	}
 	return nil
+}
+
+// checkApprovers decides whether enough of the named people are among those who approved. A name must match exactly,
+// as in a rule, because an identity provider may give another spelling to someone else.
+func (q *requirements) checkApprovers(approved []string) error {
+	var present []string
+	for _, name := range q.approvers {
+		switch {
+		case slices.Contains(approved, name):
+			present = append(present, name)
+		case q.minApprovers == 0:
+			return reject("%s didn't approve the signature; its approvers are %s", name, strings.Join(approved, ", "))
+		}
+	}
+
+	if people := countPeople(present); people < q.minApprovers {
+		return reject("the signature needs approval from %d of the people that you named, but has it from %d; "+
+			"its approvers are %s", q.minApprovers, people, strings.Join(approved, ", "))
+	}
+	return nil
+}
+
+// countPeople counts names that differ only in case once, as the server does when it checks a rule.
+func countPeople(names []string) (people int) {
+	for i, name := range names {
+		isSame := func(earlier string) bool { return strings.EqualFold(earlier, name) }
+		if !slices.ContainsFunc(names[:i], isSame) {
+			people++
+		}
+	}
+	return people
 }

@@ -35,6 +35,7 @@ func TestRequirementsRejectWhatARecordDoesNotShow(t *testing.T) {
 	changed := func(old, with string) string { return strings.Replace(withoutScope, old, with, 1) }
 	withJob := changed(`"L"`, `"L","approval.requester_fingerprint":"J"`)
 	key := requirements{key: "K", keys: keySet{"K": false}}
+	twoOf := func(names ...string) requirements { return requirements{approvers: names, minApprovers: 2} }
 
 	for _, test := range []struct {
 		record   string
@@ -45,6 +46,12 @@ func TestRequirementsRejectWhatARecordDoesNotShow(t *testing.T) {
 		{withoutScope, requirements{approvers: []string{"bob"}, login: "L"}, "<nil>"},
 		{withoutScope, requirements{listedDigest: true}, "scope is unknown"},
 		{withoutScope, requirements{approvers: []string{"bob", "ann"}}, "ann didn't approve"},
+		{withoutScope, twoOf("cy", "bob", "joann"), "<nil>"},
+		{withoutScope, twoOf("cy", "bob", "ann"), "has it from 1"},
+		{withoutScope, twoOf("cy", "bob", "bob"), "has it from 1"},
+		{withoutScope, twoOf("bob", "Joann"), "has it from 1"},
+		{changed("joann", "Bob"), twoOf("cy", "bob", "Bob"), "has it from 1"},
+		{changed(`"ok"`, `"withheld"`), twoOf("bob", "joann"), "isn't of an approved"},
 		{withoutScope, requirements{login: "M"}, "approvers' login"},
 		{withoutScope, requirements{requesterLogin: "J"}, "doesn't record"},
 		{withoutScope, requirements{key: "K", keys: keySet{"K": true}}, "revoked"},

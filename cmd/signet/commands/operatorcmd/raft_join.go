@@ -15,6 +15,10 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
 )
 
+// trustFileNote is for an operator who adds or replaces a node, because that node's audit log gets a new key.
+const trustFileNote = "once a new or replaced node is unsealed, publish the audit trust file again, or nobody can " +
+	"check that node's receipts: signet audit trust > trust.txt"
+
 func newRaftJoinTokenCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "join-token NODE_ID...", Short: "create a token that lets a node join",
@@ -69,6 +73,7 @@ token's list.`,
 				"; to join, do one of these on that node:")
 			c.Note("  save the token with mode 0600 in the file that join_token_file names in the retry_join block")
 			c.Note("  or pipe the token into: signet operator raft join --leader URL")
+			c.Note(trustFileNote)
 		}
 		return nil
 	})
@@ -86,6 +91,7 @@ func createStandingToken(ctx context.Context, c *cli.Env, cl *client.Client, req
 		c.Note("save this token in the join_token_file of " + cli.Printable(strings.Join(made.NodeIDs, ", ")) +
 			", and keep it there so that a node can rejoin after losing its data")
 		c.Note("earlier join tokens stay valid; to revoke this one, run: signet operator raft revoke-join-token " + cli.Printable(made.ID))
+		c.Note(trustFileNote)
 	}
 	return nil
 }
@@ -154,7 +160,15 @@ other token.`,
 		}
 		s, err := cl.Sys().SealStatus(ctx)
 		autoUnseal := err == nil && s.RecoverySeal && !s.Migration
-		return c.Print(wire.JoinResponse{Joined: true}, cli.Line(joinedText(autoUnseal, c.ToTerminal())))
+		err = c.Print(wire.JoinResponse{Joined: true}, cli.Line(joinedText(autoUnseal, c.ToTerminal())))
+		if err != nil {
+			return err
+		}
+
+		if format, _ := c.Format(); format == "table" {
+			c.Note(trustFileNote)
+		}
+		return nil
 	})
 }
 

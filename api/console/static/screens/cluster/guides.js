@@ -7,6 +7,8 @@ export const guides = {
       "(umask 077; signet operator raft join-token NODE_ID > join-token)"],
     ["Start the node with an empty data directory, and let it join. Then unseal it.",
       "SIGNET_ADDR=NEW_URL signet operator raft join --leader MEMBER_URL < join-token"],
+    ["The node's audit log has a new key. Save the trust file again, and publish it to everyone who checks receipts.",
+      "signet audit trust > trust.txt"],
   ],
   "Save or restore": [
     ["Save a backup. Keep it apart from the shares, which open it.", "signet operator snapshot save signet.snapshot"],
