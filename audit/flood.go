@@ -75,7 +75,7 @@ func (l *Log) Refuse(rec *Record, from string) {
 		f.add(rec.Code, now)
 		return
 	}
-	queue := jsonl.AppendBody(f.queue.buf, rec, l.journal.node)
+	queue := l.appendBody(f.queue.buf, rec)
 	size, source := len(queue)-len(f.queue.buf)+jsonl.MaxStamp, f.sources[from]
 	if source.bytes.TokensAt(now) < float64(size) || !f.all.bytes.AllowN(now, size) {
 		f.add(rec.Code, now)

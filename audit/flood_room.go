@@ -17,7 +17,7 @@ func (l *Log) HasRoom(from string) bool {
 // requests may overdraw those, and HasRoom is then false for that much longer.
 func (l *Log) AppendFrom(rec *Record, from string) error {
 	now, f := l.now(), &l.flood
-	size := len(jsonl.AppendBody(nil, rec, l.journal.node)) + jsonl.MaxStamp
+	size := len(l.appendBody(nil, rec)) + jsonl.MaxStamp
 	f.mu.Lock()
 	source, known := f.sources[from]
 	if !known {

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/signet-kms/signet/audit/internal/jsonl"
 )
 
 // Log is an open audit log. Its methods may be called concurrently.
@@ -135,7 +133,7 @@ func (l *Log) AppendLate(rec *Record, chunks ...*Record) (kept bool) {
 		for _, rec := range recs {
 			r := *rec
 			r.Late = true
-			bodies = append(bodies, jsonl.AppendBody(nil, &r, l.journal.node))
+			bodies = append(bodies, l.appendBody(nil, &r))
 		}
 		return bodies
 	})
@@ -187,7 +185,7 @@ func (l *Log) pack(recs ...*Record) *pack {
 	p := l.packs.Get().(*pack)
 	p.buf, p.ends = p.buf[:0], p.ends[:0]
 	for _, r := range recs {
-		p.buf = jsonl.AppendBody(p.buf, r, l.journal.node)
+		p.buf = l.appendBody(p.buf, r)
 		p.ends = append(p.ends, len(p.buf))
 	}
 	return p

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
@@ -46,11 +47,12 @@ func bodyTooLarge(limit int64) error {
 }
 
 // DescribeError returns the HTTP status, code and messages for err. Errors other than errs.Error
-// become "internal error"; their details belong in the server log. Overlong messages are shortened.
+// become "internal error"; their details belong in the server log. Overlong messages are shortened,
+// and URLs lose their credentials.
 func DescribeError(err error) (status int, code wire.Code, texts []string) {
 	status, code, texts = describeInFull(err)
 	for i, text := range texts {
-		texts[i] = errs.Shorten(text)
+		texts[i] = errs.Shorten(safeurl.Redact(text))
 	}
 	return status, code, texts
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/cmd/signet/server/logqueue"
 	"github.com/signet-kms/signet/kms"
@@ -33,7 +34,18 @@ func newLogger(cfg *config.Config, queue *logqueue.Queue) hclog.Logger {
 		loggerFor(&line, hclog.Warn).Warn("dropped log lines that stderr didn't accept", "lines", dropped)
 		return line.Bytes()
 	})
-	return loggerFor(queue, hclog.LevelFromString(cfg.LogLevel))
+	return loggerFor(safeURLWriter{queue}, hclog.LevelFromString(cfg.LogLevel))
+}
+
+// safeURLWriter hides the credentials of URLs. The logger passes it a whole line at a time.
+type safeURLWriter struct{ output io.Writer }
+
+func (w safeURLWriter) Write(line []byte) (int, error) {
+	if !safeurl.MayNeedRedacting(line) {
+		return w.output.Write(line)
+	}
+	_, err := io.WriteString(w.output, safeurl.Redact(string(line)))
+	return len(line), err
 }
 
 func droppedLinesMetric(queue *logqueue.Queue) prometheus.Collector {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/operation"
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
@@ -88,6 +89,11 @@ func (f *fanout) explainFilters() {
 	if len(filter.WhoRoles) > 0 {
 		warn("the who filter finds the logins of a role, but not the requests of its tokens; " +
 			"to find both, use the role filter (--role)")
+	}
+	for _, value := range append([]string{filter.Who, filter.JTI, filter.CorrelationID}, filter.Texts...) {
+		if recorded := safeurl.Redact(value); recorded != value {
+			warn("records hide the user name, password, and query of a URL, so search for %s instead", quote(recorded))
+		}
 	}
 	for _, x := range append([]search.Filter{*filter}, filter.Exclude...) {
 		if instead := pathAsOperation(c, x.Operation); instead != "" {

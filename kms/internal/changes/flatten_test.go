@@ -67,8 +67,8 @@ func TestCredentialsInURLsAreHidden(t *testing.T) {
 		{"description", "see https://key@a.example/x?token=t now", "see https://HMAC@a.example/x?HMAC now"},
 		{"description", "why? ask bo@a.example", "why? ask bo@a.example"},
 		{"owner", "postgres://bo:p@ss@db.example/x", "postgres://HMAC@db.example/x"},
-		{"bound_subject", "ssh://git@a.example:22/x@main", "ssh://git@a.example:22/x@main"},
-		{"redirect_uris", "https://a.example:8443/?tenant=a", "https://a.example:8443/?tenant=a"},
+		{"bound_subject", "ssh://git@a.example:22/x@main", "ssh://HMAC@a.example:22/x@main"},
+		{"redirect_uris", "https://a.example:8443/?tenant=a", "https://a.example:8443/?HMAC"},
 	} {
 		if got := f.hideInText(tc.name, tc.text); got != tc.want {
 			t.Errorf("%s %q is recorded as %q, want %q", tc.name, tc.text, got, tc.want)

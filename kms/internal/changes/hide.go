@@ -3,19 +3,12 @@ package changes
 import (
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/state/stored"
-)
-
-// The parts of a URL that can be credentials. Each pattern's group is the part to hide.
-var (
-	urlPassword = regexp.MustCompile(`://([^\s/?#]*:[^\s/?#]*)@`)
-	urlUser     = regexp.MustCompile(`://([^\s/?#]+)@`)
-	urlQuery    = regexp.MustCompile(`://[^\s?]+\?(\S+)`)
 )
 
 // Secret returns the value of a stored secret for [Object.More]. The record gets an HMAC of that value, which shows
@@ -61,27 +54,15 @@ func (f *flattened) hideInText(name, text string) string {
 		return fingerprints(text)
 	}
 
-	// Some providers expect an API key in the query of their JWKS URL.
+	// An HMAC shows when a credential was replaced, which the audit log's own redaction would hide.
+	hash := func(secret string) string { return f.hash(name, secret) }
+
+	// If the whole setting is a URL, its query ends only with the text, even if it has a space or a quotation mark.
 	address, query, hasQuery := strings.Cut(text, "?")
 	if hasQuery && strings.HasSuffix(name, "_url") {
-		return gate.Scrub(address) + "?" + f.hash(name, query)
+		return safeurl.Replace(gate.Scrub(address), hash) + "?" + hash(query)
 	}
-
-	// In other settings, such as a redirect URI, a URL's user name and query are part of what the object allows.
-	text = gate.Scrub(text)
-	if name == "description" {
-		return f.hashMatches(name, f.hashMatches(name, text, urlUser), urlQuery)
-	}
-	return f.hashMatches(name, text, urlPassword)
-}
-
-// hashMatches replaces the group of each match with its HMAC.
-func (f *flattened) hashMatches(name, text string, pattern *regexp.Regexp) string {
-	return pattern.ReplaceAllStringFunc(text, func(match string) string {
-		at := pattern.FindStringSubmatchIndex(match)
-		start, end := at[2], at[3]
-		return match[:start] + f.hash(name, match[start:end]) + match[end:]
-	})
+	return safeurl.Replace(gate.Scrub(text), hash)
 }
 
 // fingerprints returns the fingerprint of each PEM block, or of the whole text if it has no valid block.

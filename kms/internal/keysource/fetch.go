@@ -8,7 +8,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 )
 
@@ -58,7 +60,7 @@ func (r *remote) discover(ctx context.Context) (*Provider, error) {
 	p := &Provider{}
 	switch {
 	case json.Unmarshal(body, p) != nil || p.Issuer == "" || p.JWKSURI == "":
-		return nil, fmt.Errorf("%s is not a JSON object with issuer and jwks_uri", document)
+		return nil, fmt.Errorf("%s is not a JSON object with issuer and jwks_uri", quotable(document))
 	case strings.TrimSuffix(p.Issuer, "/") != base && p.Issuer != r.issuer: // section 4.3
 		return nil, fmt.Errorf("the document names the issuer %.200q, which matches neither the discovery URL nor bound_issuer", p.Issuer)
 	}
@@ -73,10 +75,20 @@ func queryAdvice(url string) string {
 	return "; to send a query, give the document's full URL, as in ISSUER/.well-known/openid-configuration?appid=ID"
 }
 
+// quotable returns a URL for an error, which ends up in warnings, alarms, and the responses to readers. Some providers
+// expect an API key in the query.
+func quotable(url string) string {
+	address, _, hasQuery := strings.Cut(safeurl.Redact(url), "?")
+	if hasQuery {
+		return address + "?" + redact.Text
+	}
+	return address
+}
+
 func (r *remote) get(ctx context.Context, url string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return nil, fmt.Errorf("%.200q is not a URL", url)
+		return nil, fmt.Errorf("%.200q is not a URL", quotable(url))
 	}
 	req.Header.Set("Accept", "application/json, application/jwk-set+json")
 	resp, err := r.client.Do(req, outbound.Caller{})
@@ -84,7 +96,7 @@ func (r *remote) get(ctx context.Context, url string) ([]byte, error) {
 		return nil, err
 	}
 	if resp.Status != http.StatusOK {
-		return nil, fmt.Errorf("%.200s responded with status %d", url, resp.Status)
+		return nil, fmt.Errorf("%.200s responded with status %d", quotable(url), resp.Status)
 	}
 	return resp.Body, nil
 }

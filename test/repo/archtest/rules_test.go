@@ -16,7 +16,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
-	{"standard library only", "audit/operation seal/detach audit/atomicfile"},
+	{"standard library only", "audit/operation audit/safeurl seal/detach audit/atomicfile"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
@@ -34,7 +34,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "handlers call operations, which ask the gate",
 		from:   "api", fromExcept: "api/internal/resttest",
-		to: "kms/state raftstore audit seal", toExcept: "audit/operation",
+		to: "kms/state raftstore audit seal", toExcept: "audit/operation audit/safeurl",
 	},
 	{
 		reason: "only operations on keys reach clear keys",
