@@ -8,9 +8,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// AuditHistoryQuery selects the changes to one object.
+// AuditHistoryQuery selects the changes to one object, or to all.
 type AuditHistoryQuery struct {
-	// Kind is "policy", "role", "auth", "auth-config", "application", "client", "profile", or "approval-rule".
+	// Kind is "policy", "role", "auth", "auth-config", "application", "client", "profile", "foreign-issuer", or
+	// "approval-rule". The kind "all" selects every object, and takes no Name. It and "foreign-issuer" need a server of
+	// release 0.8.0 or later.
 	Kind string
 	// Name may start with the object's mount or issuer, as in "jwt/ci" or "acme/access". Otherwise, it selects the
 	// objects with that name on every mount or issuer.

@@ -68,10 +68,13 @@ type AuditChange struct {
 	Accessor  string    `json:"accessor,omitzero"`   // The accessor of the caller's token.
 	Address   string    `json:"address,omitzero"`    // The caller's IP address.
 
+	// The kind of object, such as `policy`. It is absent if `action` is `related`.
+	Kind string `json:"kind,omitzero"`
 	// The object's name at that time, with its mount or issuer. It is absent if `action` is `related`.
 	Name string `json:"name,omitzero"`
 	// What happened: `created`, `updated`, `deleted`, or `written` if the record doesn't say whether the object was
-	// new. The action `related` is an event that can affect the object, such as a restore or the move of its mount.
+	// new, as for a restore that changed it. The action `related` is an event that can affect the object, such as the
+	// move of its mount.
 	Action string `json:"action"`
 	// The event in words, such as `updated policy ci`.
 	Summary string `json:"summary"`

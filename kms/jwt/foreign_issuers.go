@@ -8,12 +8,14 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -95,14 +97,16 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 			warnings = append(warnings, "no token is accepted until the keys can be fetched: "+keysError)
 		}
 		for field, value := range map[string]string{
-			"issuer": strings.Join(rules.URLs, " "), "jwks_url": rules.JWKSURL, "algs": strings.Join(rules.Algs, " "), "audience": strings.Join(rules.Audiences, " "),
+			"issuer": strings.Join(rules.URLs, " "), "algs": strings.Join(rules.Algs, " "), "audience": strings.Join(rules.Audiences, " "),
 			"subject": rules.Prefix + subjectPlaceholder, "max_ttl": fmt.Sprint(rules.MaxTTL), "leeway": fmt.Sprint(rules.Leeway), "claims": fmt.Sprint(rules.Claims),
 		} {
 			a.Note(field, value)
 		}
+		a.Note("jwks_url", changes.HideSecrets(a, foreignPath+name, "jwks_url", rules.JWKSURL))
 		if rules.AudienceClaim != "" {
 			a.Note("audience_claim", rules.AudienceClaim)
 		}
+		noteForeignChange(a, old, &issuerstate.Foreign{Name: name, Rules: *rules})
 		return &issuerstate.PutForeign{Name: name, UUID: random.UUID(), Rules: *rules, Basis: stored.BasedOn(old)}, nil
 	})
 	if err != nil {
@@ -117,6 +121,18 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 	out := foreignData(f)
 	out.KeysError = keysError
 	return out, nil
+}
+
+// noteForeignChange adds a foreign issuer's settings to the audit record of a write.
+func noteForeignChange(a *gate.Admission, before, after *issuerstate.Foreign) {
+	changes.Note(a, before, after, func(f *issuerstate.Foreign) changes.Object {
+		return changes.Object{
+			Declared: settings.For[wire.ForeignIssuer](),
+			Data:     foreignData(f),
+			More:     map[string]any{"closed": f.Closed},
+			ID:       foreignPath + f.Name,
+		}
+	})
 }
 
 // keysErrorText describes a failed fetch for operators. failure is nil if the request ended before the fetch.
@@ -189,6 +205,7 @@ func (s *Service) DeleteForeign(ctx context.Context, c *node.Call, name string) 
 		case c.View.Foreign(name) == nil:
 			return nil, nil
 		}
+		noteForeignChange(a, c.View.Foreign(name), nil)
 		return &issuerstate.DeleteForeign{Name: name}, nil
 	})
 	return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -78,10 +79,10 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 		return nil, s.node.Finish(c, a, err)
 	}
 	if o.DryRun {
-		merged, changes := state.Merge(c.View.State, job.b.state, job.caller())
+		merged, report := state.Merge(c.View.State, job.b.state, job.caller())
 		c.Warn(restoreAdvice(c.View.State, merged, job.b.state)...)
 		c.Warn(transit.SharedKeyWarnings(c, merged, "", "")...)
-		job.out.Changes = describeChanges(changes)
+		job.out.Changes = describeChanges(report)
 		return job.out, s.node.Finish(c, a, nil)
 	}
 	if _, again, err := c.Repeated(a); again {
@@ -96,12 +97,12 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 
 // describeChanges converts the result of a merge to its API form. It never returns nil, which in a response means
 // that the changes are unknown.
-func describeChanges(changes []clusterstate.Change) []wire.SnapshotChange {
+func describeChanges(report []clusterstate.Change) []wire.SnapshotChange {
 	names := func(n clusterstate.Names) wire.SnapshotNames {
 		return wire.SnapshotNames{Count: n.Count, Names: n.First}
 	}
-	out := make([]wire.SnapshotChange, len(changes))
-	for i, c := range changes {
+	out := make([]wire.SnapshotChange, len(report))
+	for i, c := range report {
 		out[i] = wire.SnapshotChange{
 			What: c.RecordType, Restored: names(c.Restored), Changed: names(c.Changed), Revoked: names(c.Revoked), Withheld: names(c.Withheld),
 		}
@@ -251,6 +252,11 @@ func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	if err == nil {
 		c.Warn(restoreAdvice(c.View.State, done.State, j.b.state)...)
 		c.Warn(transit.SharedKeyWarnings(c, done.State, "", "")...)
+		if done.Replayed { // a concurrent request used the idempotency key first, and has recorded the changes
+			a.Note("idempotent", "repeated")
+		} else {
+			changes.NoteRestore(a, changedObjects(c.View.State, done.State))
+		}
 		c.Committed(done)
 		j.out.Generation = done.State.Generation
 		if restored, ok := done.Result.(*state.Restored); ok {

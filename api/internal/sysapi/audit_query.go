@@ -70,9 +70,10 @@ type (
 
 // auditHistoryQuery documents the parameters of sys/audit/history, which package auditquery parses.
 type auditHistoryQuery struct {
-	// The kind of object, which is required.
-	Kind rest.Param `json:"kind" enum:"policy role auth auth-config application client profile approval-rule"`
-	// The object's name, which is required. It can start with a mount or an issuer, as in `jwt/ci` or `acme/access`.
+	// The kind of object, which is required. Use `all` for the changes to every object.
+	Kind rest.Param `json:"kind" enum:"policy role auth auth-config application client profile foreign-issuer approval-rule all"`
+	// The object's name, which is required unless `kind` is `all`. It can start with a mount or an issuer, as in
+	// `jwt/ci` or `acme/access`.
 	Name rest.Param `json:"name"`
 
 	From  rest.Param `json:"from"`  // The earliest time to include, in RFC 3339 format.
@@ -102,7 +103,7 @@ type auditInventoryQuery struct {
 
 	Offset rest.Param `json:"offset" type:"integer"` // The number of keys to skip.
 	Limit  rest.Param `json:"limit" type:"integer"`  // The most keys to return. The default is all keys.
-	// Leave `late_rotations`, `root_tokens`, and `shared_keys` empty, which is faster.
+	// Leave out `never_expiring`, and leave `late_rotations`, `root_tokens`, and `shared_keys` empty, which is faster.
 	KeysOnly rest.Param `json:"keys_only" type:"boolean"`
 
 	// Count successful uses by `keys`, also by `operations`, or also by the `versions` of one `key`. This requires

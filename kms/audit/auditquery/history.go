@@ -12,14 +12,15 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Limits of a historyCursor, which must fit into a URL.
-const (
-	maxFormerPaths = 16
-	maxSettled     = 64
-)
+// maxSettled limits a historyCursor, which must fit into a URL.
+const maxSettled = 64
+
+// allKinds is the kind of a query for the changes to all objects.
+const allKinds = "all"
 
 // subject says whose history a query asks for.
 type subject struct {
@@ -33,20 +34,22 @@ type subject struct {
 
 // historyCursor is what the newer records of a history say about the older ones.
 type historyCursor struct {
-	FormerPaths []string `json:"p,omitempty"` // of the subject's mount
-	Settled     []string `json:"s,omitempty"` // proposals whose outcome has been seen, but whose intent hasn't
+	mountTrail
+	Settled []string `json:"s,omitempty"` // proposals whose outcome has been seen, but whose intent hasn't
+	Absent  bool     `json:"n,omitzero"`  // the subject didn't exist, because its next change created it
 
 	// Expected is the fingerprint of the settings that the last listed change replaced, and Of is that object's name.
 	Expected string `json:"e,omitzero"`
 	Of       string `json:"o,omitzero"`
 }
 
-// History returns one page of the changes to a policy, a role, or another object that grants access, newest first.
+// History returns one page of the changes to one or all objects that grant access, newest first.
 // Capabilities and errors are as for Search.
 func (s *Service) History(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditHistory, err error) {
 	err = s.run(ctx, c, operationHistory, rawQuery, func(f *fanout) {
 		h := &history{subject: f.query.History, historyCursor: &f.cursor.History}
 		h.kind = objectKinds[h.Kind]
+		h.kindOfWrite = kindsOfWrites(h.Kind)
 
 		f.round(ctx)
 		out.Changes = h.changes(merge(f.parts, newestFirst, f.query.limit))
@@ -62,7 +65,7 @@ func parseHistoryQuery(raw string) (*query, error) {
 		return nil, err
 	}
 
-	kinds := slices.Sorted(maps.Keys(objectKinds))
+	kinds := append(slices.Sorted(maps.Keys(objectKinds)), allKinds)
 	of := subject{Kind: p.choice("kind", kinds...), To: p.time("to")}
 	p.require(of.Kind != "", "kind must be one of %s", strings.Join(kinds, ", "))
 	name := p.text("name")
@@ -79,11 +82,21 @@ func parseHistoryQuery(raw string) (*query, error) {
 		return nil, err
 	}
 
+	if of.Kind == allKinds {
+		if name != "" {
+			return nil, badRequest("kind=all lists the changes to every object, so leave out the name")
+		}
+		q.History = of
+		q.Filter.Operations = allOperations()
+		return q, nil
+	}
+
 	kind := objectKinds[of.Kind]
 	of.Parent, of.Name = kind.split(name)
 	switch {
 	case of.Parent+of.Name == "" || strings.ContainsAny(name, "*,"):
-		return nil, badRequest("name must be the name of one object, without a wildcard")
+		return nil, badRequest("name must be the name of one object, without a wildcard; " +
+			"to list the changes to every object, use kind=all")
 	case of.Parent != "" && kind.related == nil:
 		return nil, badRequest("%s names can't contain a slash", kind.noun)
 	}
@@ -96,12 +109,14 @@ func parseHistoryQuery(raw string) (*query, error) {
 type history struct {
 	subject
 	*historyCursor
-	kind  objectKind
-	lacks []string // caveats
+	kind  objectKind // zero for allKinds
+	lacks []string   // caveats
+
+	kindOfWrite map[string]string // operation → kind of the objects that it writes
 }
 
 // changes returns the subject's changes among records, which are newest first.
-func (h *history) changes(records []wire.AuditRecord) (changes []wire.AuditChange) {
+func (h *history) changes(records []wire.AuditRecord) (listed []wire.AuditChange) {
 	for _, hit := range records {
 		r := parseRecord(hit.Line)
 		if !h.mayHaveEffect(r) {
@@ -117,29 +132,82 @@ func (h *history) changes(records []wire.AuditRecord) (changes []wire.AuditChang
 			Caller:    r.caller(),
 			Accessor:  r.Accessor,
 			Address:   r.Remote,
-			Uncertain: r.Outcome != audit.OutcomeOK,
+			Uncertain: !r.isCertain(),
 		}
 		if change.Uncertain {
 			change.Notes = []string{"The log doesn't show whether this change took effect."}
 		}
 
-		if h.kind.isRelated(r.Operation) {
-			change.Action = wire.AuditRelated
-			change.Summary = h.describeRelated(r)
-		} else if change.Name = h.nameIn(r); change.Name != "" {
-			readSettings(r, &change)
-			h.checkContinuity(&change)
-			verb := strings.Replace(change.Action, wire.AuditWritten, "wrote", 1)
-			change.Summary = fmt.Sprintf("%s %s %s", verb, h.kind.noun, change.Name)
+		inPeriod := h.To.IsZero() || hit.Time.Before(h.To)
+		h.describe(r, &change, inPeriod)
+		if change.Summary == "" || !inPeriod {
+			continue
 		}
 
-		inPeriod := h.To.IsZero() || hit.Time.Before(h.To)
-		if change.Summary != "" && inPeriod {
-			changes = append(changes, change)
+		if h.Later != "" {
+			change.Notes = append(change.Notes, h.Later)
+			h.Later = ""
+		}
+		listed = append(listed, change)
+	}
+	return listed
+}
+
+// describe fills in what a record did to the subject. It leaves the summary empty if the record is about something
+// else.
+func (h *history) describe(r *record, change *wire.AuditChange, inPeriod bool) {
+	change.Action = wire.AuditRelated
+	if isMountEvent(r.Operation) {
+		switch h.followMount(r, inPeriod) {
+		case unrelatedMount:
+			return
+		case predecessor:
+			change.Summary = describeMountEvent(r, "another mount at")
+			change.Notes = append(change.Notes, "For that mount's history, end the period before this time.")
+			return
 		}
 	}
-	return changes
+
+	switch {
+	case r.Operation == operationRestore && h.Kind == allKinds:
+		summarizeRestore(r, change)
+	case r.Operation == operationRestore:
+		h.describeRestore(r, change)
+	case r.Operation == operationRecovery:
+		h.describeRecovery(change)
+	default:
+		h.describeWrite(r, change)
+	}
+
+	if change.Summary != "" {
+		isOneObject := h.Parent != "" || (h.Kind != allKinds && h.kind.related == nil)
+		h.Absent = isOneObject && change.Action == wire.AuditCreated
+	}
 }
+
+// describeWrite fills in a write to the subject, or to its mount, issuer, or key.
+func (h *history) describeWrite(r *record, change *wire.AuditChange) {
+	name := h.kindOfWrite[r.Operation]
+	kind, isWrite := objectKinds[name]
+	if isWrite {
+		change.Name = h.nameIn(kind, r)
+	}
+	if change.Name == "" {
+		change.Summary = h.describeRelated(r)
+		return
+	}
+
+	change.Kind = name
+	readSettings(r, change)
+	if h.Kind != allKinds {
+		h.checkContinuity(change)
+	}
+	verb := strings.Replace(change.Action, wire.AuditWritten, "wrote", 1)
+	change.Summary = fmt.Sprintf("%s %s %s", verb, kind.noun, change.Name)
+}
+
+// isCertain reports whether the record shows that its write took effect.
+func (r *record) isCertain() bool { return r.Outcome == audit.OutcomeOK }
 
 // mayHaveEffect reports whether r stands for a write that took effect or may have. An intent does only if it has no
 // outcome.
@@ -161,63 +229,35 @@ func (h *history) mayHaveEffect(r *record) bool {
 }
 
 // nameIn returns the subject's full name in a record, or "" if the record is about another object.
-func (h *history) nameIn(r *record) string {
-	parent, name, ok := h.kind.objectIn(r)
-	sameName := name == h.Name || (h.kind.anyCase && strings.EqualFold(name, h.Name))
-	if !ok || !sameName || !h.hasParent(parent) {
+func (h *history) nameIn(kind objectKind, r *record) string {
+	parent, name, ok := kind.objectIn(r)
+	if !ok || !h.isSubject(parent, name) {
 		return ""
 	}
 	return path.Join(parent, name)
 }
 
-func (h *history) hasParent(parent string) bool {
-	return h.Parent == "" || h.Parent == parent || slices.Contains(h.FormerPaths, parent)
-}
-
-func (h *history) hasMount(mount string) bool {
-	parent, isAuth := strings.CutPrefix(mount, "auth/")
-	return isAuth == h.kind.inAuth && h.hasParent(parent)
+func (h *history) isSubject(parent, name string) bool {
+	sameName := name == h.Name || (h.kind.anyCase && strings.EqualFold(name, h.Name))
+	return h.Kind == allKinds || (sameName && h.hasParent(parent))
 }
 
 // describeRelated returns the summary of an event that can affect the subject, or "" if r can't.
 func (h *history) describeRelated(r *record) string {
-	mount, to := r.Fields["mount"], r.Fields["to"]
-	verb := path.Base(r.Operation) + "d" // moved, deleted, or undeleted
+	verb := path.Base(r.Operation) + "d" // deleted or undeleted
 
 	switch r.Operation {
-	case operationRestore:
-		return "restored a backup, which may have reverted this object"
-	case operationRecovery:
-		return "recovered the cluster from a backup, which may have reverted this object"
-	case operationMove, operationUndelete:
-		if h.hasMount(to) || h.hasMount(mount) {
-			h.followMount(mount)
-			return fmt.Sprintf("%s the mount %s to %s", verb, mount, to)
-		}
-	case operationDisable:
-		if h.hasMount(mount) {
-			return fmt.Sprintf("disabled the mount %s and everything in it", mount)
-		}
+	case operationMove, operationDisable, operationUndelete:
+		return describeMountEvent(r, "the mount")
 	case "jwt/issuers/delete", "jwt/issuers/undelete":
 		issuer, _, _ := strings.Cut(strings.TrimPrefix(r.Path, "jwt/issuers/"), "/")
 		if h.hasParent(issuer) {
 			return verb + " the issuer " + issuer
 		}
-	default:
-		if key := h.nameIn(r); key != "" {
+	case "transit/keys/delete", "transit/keys/undelete":
+		if key := h.nameIn(objectKinds[changes.ApprovalRule], r); key != "" {
 			return verb + " the key " + key
 		}
 	}
 	return ""
-}
-
-// followMount includes the older records of a path that the subject's mount has had.
-func (h *history) followMount(mount string) {
-	switch {
-	case h.hasMount(mount):
-	case len(h.FormerPaths) >= maxFormerPaths:
-		h.lacks = append(h.lacks, "the mount was moved too often to follow; its earlier history is under "+mount)
-	default:
-		h.FormerPaths = append(h.FormerPaths, strings.TrimPrefix(mount, "auth/"))
-	}
 }

@@ -2,11 +2,12 @@ package auditquery
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
@@ -40,13 +41,13 @@ var rolePath = regexp.MustCompile(`^auth/(.+?)/(?:role|roles|certs)/([^/]+)(?:/[
 
 // objectKinds is read-only.
 var objectKinds = map[string]objectKind{
-	"policy": {
+	changes.Policy: {
 		noun:    "policy",
 		path:    regexp.MustCompile(`^()sys/(?:policy|policies/acl)/([^/]+)$`),
 		writes:  []string{"sys/policy/write", "sys/policy/delete"},
 		anyCase: true,
 	},
-	"role": {
+	changes.Role: {
 		noun: "role",
 		path: rolePath,
 		writes: []string{
@@ -56,7 +57,7 @@ var objectKinds = map[string]objectKind{
 		related: []string{operationMove, operationDisable},
 		inAuth:  true,
 	},
-	"auth": {
+	changes.Auth: {
 		noun:    "auth method",
 		path:    regexp.MustCompile(`^sys/(?:mounts/)?auth/(.+?)(?:/tune)?()$`),
 		writes:  []string{"sys/mounts/write", operationDisable},
@@ -64,7 +65,7 @@ var objectKinds = map[string]objectKind{
 		inAuth:  true,
 		isMount: true,
 	},
-	"auth-config": {
+	changes.AuthConfig: {
 		noun:    "the configuration of auth method",
 		path:    regexp.MustCompile(`^auth/(.+?)/(?:config|crls/[^/]+)()$`),
 		writes:  []string{"auth/*/config/write", "auth/cert/crl/write", "auth/cert/crl/delete"},
@@ -72,7 +73,7 @@ var objectKinds = map[string]objectKind{
 		inAuth:  true,
 		isMount: true,
 	},
-	"application": {
+	changes.Application: {
 		noun: "application",
 		path: regexp.MustCompile(`^()identity/applications/([^/]+)`),
 		writes: []string{
@@ -80,19 +81,24 @@ var objectKinds = map[string]objectKind{
 			"identity/applications/block", "identity/applications/unblock",
 		},
 	},
-	"client": {
+	changes.Client: {
 		noun:    "OAuth client",
 		path:    regexp.MustCompile(`^jwt/issuers/([^/]+)/clients/([^/]+)$`),
 		writes:  []string{"jwt/clients/write", "jwt/clients/delete"},
 		related: []string{"jwt/issuers/delete", "jwt/issuers/undelete"},
 	},
-	"profile": {
+	changes.Profile: {
 		noun:    "profile",
 		path:    regexp.MustCompile(`^jwt/issuers/([^/]+)/profiles/([^/]+)$`),
 		writes:  []string{"jwt/profiles/write", "jwt/profiles/delete"},
 		related: []string{"jwt/issuers/delete", "jwt/issuers/undelete"},
 	},
-	"approval-rule": {
+	changes.ForeignIssuer: {
+		noun:   "foreign issuer",
+		path:   regexp.MustCompile(`^()jwt/foreign/([^/]+)$`),
+		writes: []string{"jwt/foreign/write", "jwt/foreign/delete"},
+	},
+	changes.ApprovalRule: {
 		noun: "the approval rule of key",
 		path: regexp.MustCompile(`^(.+?)/keys/([^/]+)`),
 		writes: []string{
@@ -112,17 +118,47 @@ func (k objectKind) operations(name string) map[string]string {
 		all[operation] = ""
 	}
 
-	types := []string{mounts.AppRoleMount, mounts.JWTMount, mounts.OIDCMount, mounts.KubernetesMount, mounts.CertMount}
-	for _, operation := range k.writes {
-		for _, typ := range types {
-			all[strings.Replace(operation, "*", typ, 1)] = "/" + name
-		}
+	for _, operation := range k.writeOperations() {
+		all[operation] = "/" + name
 	}
 	return all
 }
 
-func (k objectKind) isRelated(operation string) bool {
-	return operation == operationRestore || operation == operationRecovery || slices.Contains(k.related, operation)
+// allOperations returns the search.Filter.Operations for the objects of all kinds.
+func allOperations() map[string]string {
+	all := map[string]string{}
+	for _, kind := range objectKinds {
+		maps.Copy(all, kind.operations(""))
+	}
+	for operation := range all {
+		all[operation] = ""
+	}
+	return all
+}
+
+// writeOperations returns k.writes for every type of auth method.
+func (k objectKind) writeOperations() (operations []string) {
+	types := []string{mounts.AppRoleMount, mounts.JWTMount, mounts.OIDCMount, mounts.KubernetesMount, mounts.CertMount}
+	for _, operation := range k.writes {
+		for _, typ := range types {
+			operations = append(operations, strings.Replace(operation, "*", typ, 1))
+		}
+	}
+	return operations
+}
+
+// kindsOfWrites maps each operation that writes objects of the wanted kind, or of allKinds, to their kind.
+func kindsOfWrites(wanted string) map[string]string {
+	kinds := map[string]string{}
+	for name, kind := range objectKinds {
+		if wanted != allKinds && wanted != name {
+			continue
+		}
+		for _, operation := range kind.writeOperations() {
+			kinds[operation] = name
+		}
+	}
+	return kinds
 }
 
 // objectIn returns the mount or issuer and the name of the object that a record is about.
@@ -150,6 +186,11 @@ func (k objectKind) split(text string) (parent, name string) {
 	if k.inAuth {
 		text = strings.TrimPrefix(text, "auth/")
 	}
+	return k.cut(text)
+}
+
+// cut returns the mount or issuer and the name in an object's full name.
+func (k objectKind) cut(text string) (parent, name string) {
 	if k.isMount {
 		return text, ""
 	}

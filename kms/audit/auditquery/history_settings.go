@@ -29,7 +29,7 @@ func readSettings(r *record, change *wire.AuditChange) {
 			change.Action = wire.AuditDeleted
 		}
 
-		note := "The settings weren't recorded, because the node ran a release before 0.7.0."
+		note := "The settings weren't recorded, because the node ran an earlier release."
 		if err != nil || r.Truncated {
 			note = "The settings are missing, because the record was too large."
 		}

@@ -133,8 +133,8 @@ func TestHistoryOfUnusualRecords(t *testing.T) {
 
 	changes := historyOf(n, "kind=role&name=new/r")
 	want := []string{
-		"disabled the mount auth/new", "too large", "took effect", "took effect", "restored a backup",
-		"different settings", "moved the mount auth/old to auth/new", "wrote role old/r [The settings weren't recorded",
+		"disabled the mount auth/new", "too large", "took effect", "took effect", "release before 0.8.0",
+		"updated role new/r", "moved the mount auth/old to auth/new", "wrote role old/r [The settings weren't recorded",
 	}
 	wantEqual(t, "number of changes", len(want), len(changes))
 	for i, change := range changes {
@@ -151,6 +151,7 @@ func TestMalformedHistoryQueriesAreRejected(t *testing.T) {
 		"name=ci":                    "kind",
 		"kind=key&name=ci":           "kind",
 		"kind=policy":                "name",
+		"kind=all&name=ci":           "leave out the name",
 		"kind=policy&name=c*":        "wildcard",
 		"kind=policy&name=a/b":       "slash",
 		"kind=policy&name=" + n.Root: "token",

@@ -42,6 +42,14 @@ func TestAuditHistoryAndRoles(t *testing.T) {
 	p.Click("Show history")
 	p.Await("it was not sent")
 
+	p.visit("#/audit")
+	p.choose(searches, "What were all changes to access?")
+	p.auditShows("created role approle/billing", "created application shop", "updated policy ci")
+	p.check("audit-history-all")
+	p.Fill("Period", "2001-01-01")
+	p.Click("Show history")
+	p.Await("no change to access in this period")
+
 	p.visit("#/audit?key=web&kind=use")
 	p.auditShows("2 callers used web", "role billing 1 successful")
 	p.Click("Only role approle/billing")

@@ -112,7 +112,16 @@ func auditedObjects(t *testing.T, provider, providerCA string) []audited {
 		{
 			request: wire.OAuthClient{}, kind: "client", name: "main/app", path: "jwt/issuers/main/clients/app",
 			body: object{
-				"profiles": []string{"p"}, "redirect_uris": []string{"https://127.0.0.1/"}, "approle": "team/certs/r",
+				"profiles": []string{"p"}, "approle": "team/certs/r",
+				"redirect_uris": []string{"https://127.0.0.1/?key=" + canary},
+			},
+		},
+		{
+			request: wire.ForeignIssuer{}, kind: "foreign-issuer", name: "corp", path: "jwt/foreign/corp",
+			body: object{
+				"issuer": "https://corp.example", "jwks_url": provider + "/missing?api_key=" + canary,
+				"jwks_ca_pem": providerCA, "algs": []string{"RS256"}, "audience": "a", "subject": "corp:{{sub}}",
+				"max_ttl": "1h", "claims": object{"/typ": []string{"at"}},
 			},
 		},
 		{
@@ -123,11 +132,11 @@ func auditedObjects(t *testing.T, provider, providerCA string) []audited {
 	}
 }
 
-// withoutHistory lists the bodies of the other changes. They are commands, or describe keys, issuers, rate limits,
-// and the cluster.
+// withoutHistory lists the bodies of the other changes. They are commands, or describe keys, own issuers, rate
+// limits, and the cluster.
 const withoutHistory = `
 	revocationForm JWTRevokeRequest IssuerRequest VersionStateRequest RotateIssuerRequest ActivateRequest
-	IssuerVersionRequest CompromiseRequest ForeignIssuer KeyCreateRequest KeyConfigRequest KeyImportRequest
+	IssuerVersionRequest CompromiseRequest KeyCreateRequest KeyConfigRequest KeyImportRequest
 	KeyImportVersionRequest CertificateRequest OpenPGPRequest OpenPGPRevokeRequest KeyRestoreRequest
 	KeysConfigRequest KeyTrimRequest ApprovalRequest ApprovalDecisionRequest TokenCreateRequest RenewRequest
 	TokenRequest AccessorRequest RevokePathRequest WrapRequest QuotaConfigRequest QuotaRequest SecretIDRequest

@@ -2,6 +2,7 @@ package auditcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,8 +14,14 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
+// allKinds stands in for the kind and name, to select every object.
+const allKinds = "all"
+
 func historyKinds() []string {
-	return []string{"policy", "role", "auth", "auth-config", "application", "client", "profile", "approval-rule"}
+	return []string{
+		"policy", "role", "auth", "auth-config", "application", "client", "profile", "foreign-issuer", "approval-rule",
+		allKinds,
+	}
 }
 
 func newHistoryCommand(c *cli.Env) *cobra.Command {
@@ -31,15 +38,19 @@ object doesn't have to exist anymore. KIND and NAME are one of these:
   application NAME
   client ISSUER/NAME
   profile ISSUER/NAME
+  foreign-issuer NAME
   approval-rule MOUNT/KEY
+  all                      every object of these kinds; takes no NAME
 
-Without MOUNT/ or ISSUER/, the command shows every object with that name.
+Without MOUNT/ or ISSUER/, the command shows every object with that name. If a
+mount has moved, MOUNT means the one that had this path at the end of the period.
 
 If changes or their settings may be missing, the command explains why and exits
 with 5. Requires read and sudo on sys/audit/history.`,
 		Example: `  signet audit history policy ci
   signet audit history role jwt/deploy --since 90d -o csv
-  signet audit history policy ci --until 1w --limit 1 --full`,
+  signet audit history policy ci --until 1w --limit 1 --full
+  signet audit history all --since 90d -o csv`,
 		ValidArgs: historyKinds(),
 	}
 	var limit wire.Int
@@ -57,7 +68,8 @@ with 5. Requires read and sudo on sys/audit/history.`,
 			Nodes:       r.filter.Nodes,
 			SkipRemoved: r.filter.SkipRemoved,
 		}
-		return r.history(ctx, query, limit.Value, &historyPrinter{run: r, full: *full})
+		printer := &historyPrinter{run: r, full: *full, mixed: query.Kind == allKinds}
+		return r.history(ctx, query, limit.Value, printer)
 	})
 	cmd.Args = checkHistoryArgs
 	return cmd
@@ -66,8 +78,12 @@ with 5. Requires read and sudo on sys/audit/history.`,
 // checkHistoryArgs doesn't quote the arguments, because one may be a token.
 func checkHistoryArgs(cmd *cobra.Command, args []string) error {
 	switch {
+	case len(args) == 1 && args[0] == allKinds:
+		return nil
+	case len(args) > 1 && args[0] == allKinds:
+		return cli.Usage(cmd, "the kind all selects every object, so leave out the name")
 	case len(args) != 2 || args[1] == "":
-		return cli.Usage(cmd, "specify the object's kind and name, such as: policy ci, or: profile acme/access")
+		return cli.Usage(cmd, "specify the object's kind and name, such as: policy ci, or for every object: all")
 	case !slices.Contains(historyKinds(), args[0]):
 		return cli.Usage(cmd, "KIND must be one of "+strings.Join(historyKinds(), ", "))
 	case credential.MatchString(args[1]) || tooLong(args[1]):
@@ -77,7 +93,18 @@ func checkHistoryArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// history prints up to limit changes, or all if limit is 0. Related events, such as restores, don't count.
+// explainOlderServer adds a hint if the server has rejected a kind that release 0.7.0 doesn't have.
+func explainOlderServer(kind string, err error) error {
+	isNew := kind == allKinds || kind == "foreign-issuer"
+	rejection, isRejection := errors.AsType[*client.Error](err)
+	if isNew && isRejection && rejection.Code == wire.BadRequest {
+		return cli.WithHints(err, "for the kind "+kind+", the server must run Signet 0.8.0 or later")
+	}
+	return err
+}
+
+// history prints up to limit changes, or all if limit is 0. Related events, such as the move of a mount,
+// count only in the history of all objects.
 func (r *run) history(ctx context.Context, query client.AuditHistoryQuery, limit int64, p *historyPrinter) error {
 	var coverage wire.AuditCoverage
 	var found, incomplete int64
@@ -86,7 +113,7 @@ func (r *run) history(ctx context.Context, query client.AuditHistoryQuery, limit
 	for {
 		page, err := r.sys.AuditHistory(ctx, query)
 		if err != nil {
-			return err
+			return explainOlderServer(query.Kind, err)
 		}
 		coverage.Extend(page.AuditCoverage)
 		if err := p.begin(); err != nil {
@@ -100,7 +127,7 @@ func (r *run) history(ctx context.Context, query client.AuditHistoryQuery, limit
 			if err := p.print(change); err != nil {
 				return err
 			}
-			if change.Action != wire.AuditRelated {
+			if change.Action != wire.AuditRelated || query.Kind == allKinds {
 				found++
 			}
 			if change.Incomplete {
@@ -115,7 +142,9 @@ func (r *run) history(ctx context.Context, query client.AuditHistoryQuery, limit
 		r.noteProgress(page.Progress)
 	}
 
-	if found == 0 {
+	if found == 0 && query.Kind == allKinds {
+		r.Note("found no change to access in this period")
+	} else if found == 0 {
 		r.Note(fmt.Sprintf("found no change to %s %q; check the name and the period", query.Kind, query.Name))
 	}
 	if incomplete > 0 {

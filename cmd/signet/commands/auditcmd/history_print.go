@@ -17,6 +17,7 @@ import (
 type historyPrinter struct {
 	*run
 	full   bool // include the settings that didn't change
+	mixed  bool // the changes are of all kinds, so a CSV file needs a column for the kind
 	headed bool
 }
 
@@ -27,10 +28,14 @@ func (p *historyPrinter) begin() error {
 	}
 
 	p.headed = true
-	return writeCSV(p.Stdout, []cli.Row{{
+	header := cli.Row{
 		"time", "caller", "accessor", "address", "request_id", "action", "name", "summary",
 		"setting", "before", "after", "notes",
-	}})
+	}
+	if p.mixed {
+		header = append(header, "kind")
+	}
+	return writeCSV(p.Stdout, []cli.Row{header})
 }
 
 func (p *historyPrinter) print(c wire.AuditChange) error {
@@ -69,10 +74,14 @@ func (p *historyPrinter) rows(c wire.AuditChange) (rows []cli.Row) {
 		settings = []wire.AuditDifference{{}}
 	}
 	for _, d := range settings {
-		rows = append(rows, cli.Row{
+		row := cli.Row{
 			timeCell(c.Time), c.Caller, c.Accessor, c.Address, c.RequestID, c.Action, c.Name, c.Summary,
 			d.Setting, d.Before, d.After, strings.Join(c.Notes, " "),
-		})
+		}
+		if p.mixed {
+			row = append(row, c.Kind)
+		}
+		rows = append(rows, row)
 	}
 	return rows
 }

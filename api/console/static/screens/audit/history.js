@@ -1,16 +1,17 @@
 // The changes to one policy, role, or other object that grants access: #/audit?history=policy&name=ci.
+// The kind "all" has the changes to every such object: #/audit?history=all&time=90d.
 import { Needs, Problem, command, useRights } from "../../parts/actions.js";
 import { useAction } from "../../parts/api.js";
 import { Button, Checkbox, CopyButton, Field, Notice } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
-import { html, useEffect, useState } from "../../parts/html.js";
+import { html, useEffect, useMemo, useState } from "../../parts/html.js";
 import { Nothing } from "../../parts/layout.js";
 import { Sentences, lacksOf, usePages } from "../../parts/pages.js";
 import { go, href } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
-import { dateTime } from "../../parts/time.js";
+import { dateTime, now } from "../../parts/time.js";
 import { Differences } from "./differences.js";
-import { isSecret, secretRefusal } from "./question.js";
+import { isSecret, periodForms, periodOf, secretRefusal } from "./question.js";
 import { idOf } from "./records.js";
 import { progressOf } from "./tallies.js";
 
@@ -22,6 +23,7 @@ import { progressOf } from "./tallies.js";
  * @property {string} summary
  * @property {string} [caller]
  * @property {string} [address]
+ * @property {boolean} [incomplete]
  * @property {string[]} [notes]
  * @property {Record<string, string>} [settings]
  * @property {import("./differences.js").Difference[]} differences
@@ -38,35 +40,64 @@ const kinds = new Map([
   ["application", ["Application", "NAME"]],
   ["client", ["OAuth client", "ISSUER/NAME"]],
   ["profile", ["Profile", "ISSUER/NAME"]],
+  ["foreign-issuer", ["Foreign issuer", "NAME"]],
   ["approval-rule", ["Approval rule", "MOUNT/KEY"]],
+  ["all", ["All of these", ""]],
 ]);
 
-/** @param {{ kind: string, name: string, onSubmit: () => void }} props */
+/** @param {{ kind: string, name: string, time: string, onSubmit: () => void }} props */
 function ObjectForm(props) {
   const [kind, setKind] = useState(props.kind);
   const [name, setName] = useState(props.name);
+  const [time, setTime] = useState(props.time);
   useEffect(() => {
     setKind(props.kind);
     setName(props.name);
-  }, [props.kind, props.name]);
+    setTime(props.time);
+  }, [props.kind, props.name, props.time]);
 
   const submit = useAction(() => {
-    if (isSecret(name)) {
+    if (isSecret(name) || isSecret(time)) {
       setName("");
+      setTime("");
       throw new Error(secretRefusal);
     }
-    if (kind === props.kind && name.trim() === props.name) props.onSubmit();
-    else go("audit", { history: kind, name: name.trim() });
+    if (!periodOf(time.trim() || "all", now())) throw new Error(periodForms);
+
+    const wanted = { history: kind, name: kind === "all" ? "" : name.trim(), time: time.trim() };
+    const unchanged = kind === props.kind && wanted.name === props.name && wanted.time === props.time;
+    if (unchanged) props.onSubmit();
+    else go("audit", wanted);
   });
 
   return html`
     <form class="audit-object" onSubmit=${submit.run}>
       <${Field} label="Kind" options=${[...kinds].map(([id, [label]]) => [id, label])} value=${kind}
         onChange=${setKind} />
-      <${Field} label="Name" required mono placeholder=${kinds.get(kind)?.[1]} value=${name} onChange=${setName} />
+      ${kind !== "all" && html`
+        <${Field} label="Name" required mono placeholder=${kinds.get(kind)?.[1]} value=${name} onChange=${setName} />`}
+      <${Field} label="Period" placeholder="All time, or 90d" value=${time} onChange=${setTime} />
       <${Button} type="submit">Show history<//>
     </form>
     <${Problem} error=${submit.error} />`;
+}
+
+/**
+ * Returns the `from` and `to` of a query, or nothing if the text isn't a period.
+ * @param {string} time
+ */
+function rangeOf(time) {
+  /** @type {{ from?: number, to?: number } | undefined} */
+  const period = periodOf(time || "all", now());
+  /** @param {number | undefined} moment */
+  const format = (moment) => moment === undefined ? undefined : new Date(moment).toISOString();
+  return period && { from: format(period.from), to: format(period.to) };
+}
+
+/** @param {{ kind: string, name: string, from?: string, to?: string }} query */
+function commandOf({ kind, name, from, to }) {
+  const object = name ? command`signet audit history ${kind} ${name}` : command`signet audit history ${kind}`;
+  return object + (from ? ` --since ${from}` : "") + (to ? ` --until ${to}` : "");
 }
 
 /** @param {{ change: Change, full: boolean }} props */
@@ -92,14 +123,17 @@ function Entry({ change, full }) {
     </li>`;
 }
 
-/** @param {{ kind: string, name: string, round: number }} props */
-function Changes({ kind, name, round }) {
+/** @param {{ kind: string, name: string, range: { from?: string, to?: string }, round: number }} props */
+function Changes({ kind, name, range, round }) {
   const [full, setFull] = useState(false);
-  const answer = usePages("history", { kind, name, limit: 100 }, round);
+  const query = { kind, name, ...range };
+  const answer = usePages("history", { ...query, limit: 100 }, round);
   /** @type {Page[]} */
   const pages = answer.pages;
   const changes = pages.flatMap((page) => page.changes);
   const missing = lacksOf(pages);
+  const incomplete = changes.filter((change) => change.incomplete).length;
+  if (incomplete > 0) missing.push(`The audit log lacks some or all settings for ${incomplete} of these changes.`);
   const pruned = (pages.at(-1)?.nodes ?? []).filter((n) => n.first_seq > 1)
     .map((n) => `Node ${n.node} keeps no records before ${dateTime(n.oldest)} UTC.`);
   const finished = !answer.busy && !answer.unread && !answer.error;
@@ -114,14 +148,16 @@ function Changes({ kind, name, round }) {
         ${changes.map((change) => html`<${Entry} key=${idOf(change)} change=${change} full=${full} />`)}
       </ul>`}
     <${Problem} error=${answer.error} />
-    ${finished && changes.every((change) => change.action === "related") && html`
-      <p class="muted">The search found no change to this object. Check its kind and name.</p>`}
+    ${finished && kind === "all" && changes.length === 0 && html`
+      <p class="muted">The search found no change to access in this period.</p>`}
+    ${finished && kind !== "all" && changes.every((change) => change.action === "related") && html`
+      <p class="muted">The search found no change to this object. Check its kind, its name, and the period.</p>`}
     ${answer.busy && html`<p class="muted" aria-busy="true">Searching… ${progressOf(answer)}</p>`}
     <p class="row">
       ${answer.unread && !answer.busy && html`
         <span class="muted">${progressOf(answer)}</span>
         <${Button} kind="small" onClick=${answer.more}>Find older changes<//>`}
-      <${CopyButton} kind="small" text=${command`signet audit history ${kind} ${name}`}>Copy as command<//>
+      <${CopyButton} kind="small" text=${commandOf(query)}>Copy as command<//>
     </p>`;
 }
 
@@ -130,18 +166,23 @@ export function History({ params }) {
   const hasSecret = [...params.values()].some(isSecret);
   const kind = (!hasSecret && params.get("history")) || "policy";
   const name = (!hasSecret && params.get("name")) || "";
+  const time = (!hasSecret && params.get("time")) || "";
   useEffect(() => {
     if (hasSecret) location.replace(href("audit", { history: kind }));
   }, [hasSecret]);
 
   const [round, setRound] = useState(0);
+  const range = useMemo(() => rangeOf(time), [time, round]); // "90d" must mean the same on every page
+  const isAsked = kind === "all" || name !== "";
   const lacks = useRights(["sys/audit/history"]);
   const denied = lacks("sys/audit/history", "read", "sudo");
 
   return html`
     <${Heading} title="History" crumb=${["Audit log", href("audit")]}
       about="See who changed an object and what it allowed, even if it has been deleted." />
-    <${ObjectForm} kind=${kind} name=${name} onSubmit=${() => setRound(round + 1)} />
+    <${ObjectForm} kind=${kind} name=${name} time=${time} onSubmit=${() => setRound(round + 1)} />
     ${denied && html`<${Nothing} title="You don't have permission to read histories"><${Needs} lacks=${denied} /><//>`}
-    ${name && lacks.known && !denied && html`<${Changes} kind=${kind} name=${name} round=${round} />`}`;
+    ${!range && html`<${Notice} tone="warn">${periodForms}<//>`}
+    ${isAsked && range && lacks.known && !denied && html`
+      <${Changes} kind=${kind} name=${name} range=${range} round=${round} />`}`;
 }

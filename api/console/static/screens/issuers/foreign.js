@@ -23,6 +23,7 @@ export function Foreign({ name }) {
   useTop();
   return html`
     <${Heading} title=${visible(name)} crumb=${["Foreign issuers", href("issuers", { show: "foreign" })]}>
+      <a class="button" href=${href("audit", { history: "foreign-issuer", name })}>History</a>
       <a class="button" href=${href("audit", { key: name })}>View in audit log</a>
       <a class="button primary" href=${href("tokens", { issuer: name })}>Verify or revoke a token</a>
     <//>
