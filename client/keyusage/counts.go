@@ -50,6 +50,10 @@ type Counts struct {
 	// Those nodes can't have used a key or a version that was created after this time.
 	FormerNodesUntil time.Time
 
+	// NewNodes lists the nodes whose log is known to reach back to when they joined. Any other log that is younger
+	// than a key may have replaced one that recorded a use.
+	NewNodes []string
+
 	uses map[string]*use // a key's name, with the path that its records have → its use
 }
 

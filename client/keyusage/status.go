@@ -25,13 +25,14 @@ func (c *Counts) Apply(inventory *wire.AuditInventory, nodesLeftOut bool) {
 		now:              inventory.Time,
 		nodesLeftOut:     nodesLeftOut,
 		formerNodesUntil: c.FormerNodesUntil,
+		newNodes:         c.NewNodes,
 	}
 	unclaimed := c.followMoves(inventory.Keys)
 
 	var inDoubt []string
 	for i := range inventory.Keys {
 		key := &inventory.Keys[i]
-		earliest := key.Created.Add(-clockSlack)
+		earliest := inSignetSince(key).Add(-clockSlack)
 		u := cmp.Or(c.uses[key.Name], &use{})
 
 		doubt := ""
@@ -48,7 +49,7 @@ func (c *Counts) Apply(inventory *wire.AuditInventory, nodesLeftOut bool) {
 			doubt = nameWasShared
 		}
 
-		key.Usage = logs.judge(key.Created, u.AuditTally, doubt)
+		key.Usage = logs.judge(inSignetSince(key), key.Imported, u.AuditTally, doubt)
 		logs.judgeVersions(key, u, doubt)
 		if mayPredateMove && key.Usage.Status == wire.UsageUnknown {
 			inDoubt = append(inDoubt, key.Name)
@@ -65,7 +66,10 @@ func (c *Counts) Apply(inventory *wire.AuditInventory, nodesLeftOut bool) {
 }
 
 // atPathSince returns the time from which records with the key's name certainly belong to it.
-func atPathSince(key *wire.AuditKey) time.Time { return cmp.Or(key.Moved, key.Created) }
+func atPathSince(key *wire.AuditKey) time.Time { return cmp.Or(key.Moved, inSignetSince(key)) }
+
+// inSignetSince returns the time before which the logs have no records of the key.
+func inSignetSince(key *wire.AuditKey) time.Time { return cmp.Or(key.Added, key.Created) }
 
 // followMoves gives each moved key its uses under earlier paths, if no other key can have had them. It returns the
 // uses whose key remains in doubt, by the name without a path.
@@ -102,17 +106,23 @@ type coverage struct {
 	now              time.Time
 	nodesLeftOut     bool
 	formerNodesUntil time.Time
+	newNodes         []string
 }
 
-// judge returns the usage of a key or a version. doubt is a reason to distrust the tally, or "".
-func (c *coverage) judge(created time.Time, tally wire.AuditTally, doubt string) wire.KeyUsage {
-	usage := wire.KeyUsage{Reason: cmp.Or(doubt, c.missingSince(created)), AuditTally: tally}
+// judge returns the usage of a key or a version that has been in Signet since the time added. imported is zero if it
+// had no life outside Signet. doubt is a reason to distrust the tally, or "".
+func (c *coverage) judge(added, imported time.Time, tally wire.AuditTally, doubt string) wire.KeyUsage {
+	usage := wire.KeyUsage{Reason: cmp.Or(doubt, c.missingSince(added)), AuditTally: tally}
 	switch {
 	case tally.Requests > 0 || tally.Items > 0:
 		usage.Status = wire.UsageUsed
 	case usage.Reason != "":
 		usage.Status = wire.UsageUnknown
-	case created.Before(c.From) || c.To.Before(c.now):
+	case imported.After(c.From):
+		usage.Status = wire.UsageUnknown
+		usage.Reason = "the key was imported on " + imported.UTC().Format(time.DateOnly) +
+			", and Signet has no records of its use before that"
+	case !imported.IsZero() || added.Before(c.From) || c.To.Before(c.now):
 		usage.Status = wire.UsageUnused
 	default:
 		usage.Status = wire.UsageNever
@@ -132,7 +142,7 @@ func (c *coverage) judgeVersions(key *wire.AuditKey, u *use, doubt string) {
 		if u.mayInclude(v.Version) {
 			reason = "some records don't say which version of the key was used"
 		}
-		v.Usage = c.judge(v.Created, u.versions[v.Version], reason)
+		v.Usage = c.judge(cmp.Or(v.Imported, v.Created), v.Imported, u.versions[v.Version], reason)
 	}
 }
 
@@ -141,20 +151,29 @@ func HasOneVersion(key *wire.AuditKey) bool {
 	return len(key.Versions) == 1 && key.Versions[0].Version == 1
 }
 
-// missingSince says why records of a key that was created at the given time may be missing, or returns "". A log that
-// is younger than the key may have replaced one that recorded a use.
+// missingSince says why records of a key that was created at the given time may be missing, or returns "".
 func (c *coverage) missingSince(created time.Time) string {
+	hasGaps := false
 	for _, n := range c.Nodes {
 		if !n.Answered {
 			return fmt.Sprintf("the audit log of node %s couldn't be read", n.Node)
 		}
-		if n.Oldest.After(created) && n.Oldest.After(c.From) {
+
+		for _, gap := range n.Gaps {
+			hasGaps = true
+			if !endIsKnown(gap) || created.Before(gap.Latest) {
+				return DescribeGap(n.Node, gap)
+			}
+		}
+
+		mayBeReplaced := !slices.Contains(c.newNodes, n.Node)
+		if mayBeReplaced && n.Oldest.After(created) && n.Oldest.After(c.From) {
 			return fmt.Sprintf("node %s has no audit records before %s", n.Node, n.Oldest.UTC().Format(time.RFC3339))
 		}
 	}
 
-	switch {
-	case c.Incomplete:
+	switch onlyEarlierGaps := hasGaps && len(c.Caveats) == 0; {
+	case c.Incomplete && !onlyEarlierGaps:
 		return "some audit records of the period are missing or can't be trusted"
 	case created.Before(c.formerNodesUntil):
 		return "the audit logs of former nodes may have records from before " +

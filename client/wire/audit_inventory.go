@@ -26,6 +26,12 @@ type AuditKeyDetails struct {
 	// The seconds between automatic rotations. For an issuer's key, this is the issuer's period.
 	RotationPeriod int64 `json:"rotation_period,omitzero"`
 
+	// When a version was last imported, restored from a key backup, or adopted from a device. Signet knows nothing
+	// about that version's earlier use, and the key may be older than `created`.
+	Imported time.Time `json:"imported,omitzero"`
+	// When the key was added to Signet, if `created` is an earlier date from a key backup.
+	Added time.Time `json:"added,omitzero"`
+
 	Usage KeyUsage `json:"usage,omitzero"` // How the key was used, if the request has the `usage` parameter.
 	// With `usage=versions`, the key's versions that haven't been trimmed, oldest first.
 	Versions []AuditKeyVersion `json:"versions,omitzero"`
@@ -41,6 +47,9 @@ type AuditKeyVersion struct {
 	Created time.Time `json:"created"` // When the version was created.
 	Usage   KeyUsage  `json:"usage"`   // How the version was used.
 
+	// When the version was imported, restored from a key backup, or adopted. It is absent if Signet generated it.
+	Imported time.Time `json:"imported,omitzero"`
+
 	Device    string `json:"device,omitzero"`     // The device that stores the private key, if Signet doesn't.
 	DeviceKey string `json:"device_key,omitzero"` // The label of the key in the device.
 }
@@ -48,7 +57,7 @@ type AuditKeyVersion struct {
 // KeyUsage says whether a key or a key version handled successful requests in a period.
 type KeyUsage struct {
 	// `used`, `unused` (not in the period), `never_used` (not since its creation), or `unknown` (no use was found,
-	// but records may be missing).
+	// but records may be missing, or the key was imported during the period).
 	Status string `json:"status"`
 	// Why records may be missing. If a used key has a reason, it may have been used later or more often than shown.
 	Reason string `json:"reason,omitzero"`

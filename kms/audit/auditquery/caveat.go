@@ -45,11 +45,7 @@ func (f *fanout) lacksFormerLogs(nanos int64, text string) {
 }
 
 func (f *fanout) add(c caveat) {
-	from := f.filter.From
-	if f.query.Mode == following && from.Before(f.cursor.Began) {
-		from = f.cursor.Began
-	}
-	if from.Before(c.until) {
+	if f.asked().from.Before(c.until) {
 		f.caveats = append(f.caveats, c)
 	}
 }
@@ -198,12 +194,9 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 	texts = slices.Clone(f.lacks)
 	for _, c := range f.caveats {
 		keeps := func(p *part) bool { return p.Oldest.Before(c.until) }
-		reaches := func(p *part) bool {
-			return p.answer != nil && slices.ContainsFunc(p.answer.Hits, func(h search.Hit) bool { return h.Time.Before(c.until) })
-		}
 		switch {
 		case !c.former && f.query.Mode != following && !slices.ContainsFunc(f.parts, keeps): // no log has records of that time any more
-		case f.query.Mode == newestFirst && more && !slices.ContainsFunc(f.parts, reaches): // the search is not back at that time yet
+		case !f.reaches(c.until, more):
 		default:
 			texts = append(texts, c.text)
 		}

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/signet-kms/signet/audit/search"
+	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // maxLineage is the most tokens in a search with descendants. Their accessors must fit into one peer message.
@@ -20,11 +23,13 @@ type lineage struct {
 	id string // identifies the search, all of whose pages share the lineage
 
 	mu       sync.Mutex
+	created  time.Time       // when the token was created, or the earliest it can have been; zero until that is known
 	found    map[string]bool // accessors, including that of the token itself
 	parents  []string        // the generation whose children are being searched; empty at the end
 	children []string        // the part of the next generation that has been found
 	overflow bool
-	coverage wire.AuditCoverage // Next continues the search for the current generation
+	next     string // continues the search for the token's creation, or for the current generation
+	coverage wire.AuditCoverage
 }
 
 // lineageOf returns the lineage of a search. If this node didn't handle the earlier pages, it starts a new one.
@@ -35,6 +40,9 @@ func (s *Service) lineageOf(f *fanout) *lineage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := &lineage{id: id, found: map[string]bool{token: true}, parents: []string{token}}
+	if t := f.call.View.TokenByAccessor(token); t != nil {
+		l.created = timeOf(t.Created)
+	}
 	if i := slices.IndexFunc(s.lineages, func(other *lineage) bool { return other.id == id }); i >= 0 {
 		l = s.lineages[i]
 		s.lineages = slices.Delete(s.lineages, i, i+1)
@@ -71,42 +79,89 @@ func (f *fanout) resolveDescendants(ctx context.Context, out *wire.AuditCoverage
 	return true
 }
 
-// readPage reads one page of the tokens that the current generation created. It ignores the search's own times and
-// nodes, because a token can be created long before its use, and on another node.
-func (l *lineage) readPage(ctx context.Context, outer *fanout) wire.AuditProgress {
-	filter := search.Filter{
-		Accessors:  l.parents,
-		Operations: map[string]string{"auth/token/create": "", "sys/console/session/open": ""},
+// creations returns the operations in which one token creates another, for a filter.
+func creations() map[string]string {
+	return map[string]string{"auth/token/create": "", "sys/console/session/open": ""}
+}
+
+// filter selects the record of the token's own creation until that time is known, and then those of the tokens that
+// the current generation created.
+func (l *lineage) filter(token string, all []*mounts.Mount) search.Filter {
+	if !l.created.IsZero() {
+		return search.Filter{Accessors: l.parents, Operations: creations()}
 	}
+
+	operations := creations()
+	for _, m := range all {
+		if strings.HasPrefix(m.Path, "auth/") {
+			operations["auth/"+m.Type+"/login"] = ""
+		}
+	}
+	return search.Filter{Operations: operations, Texts: []string{token}, Exclude: []search.Filter{{Accessor: token}}}
+}
+
+// readPage reads one page of the records that filter selects. It ignores the search's own start and nodes, because a
+// token can be created long before its use, and on another node. The logs must cover the token's whole life.
+func (l *lineage) readPage(ctx context.Context, outer *fanout) wire.AuditProgress {
+	token := outer.query.DescendantsOf
+	filter := l.filter(token, outer.call.View.Mounts().All())
 	f, err := outer.service.newFanout(outer.call, &query{
-		terms:       terms{Mode: oldestFirst, Filter: filter, DescendantsOf: outer.query.DescendantsOf},
-		after:       l.coverage.Next,
+		terms:       terms{Mode: oldestFirst, Filter: filter, DescendantsOf: token},
+		after:       l.next,
 		limit:       maxLimit,
 		skipRemoved: outer.query.skipRemoved,
+		period:      period{from: l.created, to: outer.filter.To},
 	})
 	if err != nil {
 		l.parents = nil
 		l.coverage.Caveats = append(l.coverage.Caveats, "can't search for the token's descendants: "+err.Error())
 		return wire.AuditProgress{}
 	}
+	f.checkRebuild()
 
 	f.round(ctx)
 	if ctx.Err() != nil { // the nodes aren't at fault, so let a retry read this page again
 		return wire.AuditProgress{}
 	}
-	for _, hit := range merge(f.parts, oldestFirst, maxLimit) {
+	records := merge(f.parts, oldestFirst, maxLimit)
+	page := f.advance()
+	l.next = page.Next
+
+	if l.created.IsZero() {
+		l.findCreation(token, records)
+	} else {
+		l.coverage.Extend(page)
+		l.addChildren(records)
+	}
+	return f.progress(wire.AuditStepDescendants)
+}
+
+// findCreation dates a token that is no longer in the state. Without a record, it can have any age.
+func (l *lineage) findCreation(token string, records []wire.AuditRecord) {
+	for _, hit := range records {
+		if parseRecord(hit.Line).Fields["new_accessor"] == token {
+			l.created = hit.Time
+			l.next = ""
+			return
+		}
+	}
+	if l.next == "" {
+		l.created = time.Unix(0, 0)
+	}
+}
+
+func (l *lineage) addChildren(records []wire.AuditRecord) {
+	for _, hit := range records {
 		l.add(parseRecord(hit.Line).Fields["new_accessor"])
 	}
-	l.coverage.Extend(f.advance())
 
 	switch {
 	case l.overflow:
 		l.parents = nil
-	case l.coverage.Next == "":
+	case l.next == "":
 		l.parents = l.children
 		l.children = nil
 	}
-	return f.progress(wire.AuditStepDescendants)
 }
 
 func (l *lineage) add(accessor string) {
@@ -128,14 +183,14 @@ func (l *lineage) explain(f *fanout) {
 			"tokens; search separately for each new_accessor in its auth/token/create records", maxLineage))
 	}
 
+	const consequence = ", so descendants that were created there may be missing"
 	for _, n := range l.coverage.Nodes {
-		if !n.Answered || len(n.Gaps) > 0 {
-			f.lacks = append(f.lacks, fmt.Sprintf("some of node %s's log couldn't be searched, "+
-				"so descendants that were created there may be missing", n.Node))
+		if !n.Answered {
+			f.lacks = append(f.lacks, "the audit log of node "+n.Node+" couldn't be read"+consequence)
 		}
-		if n.FirstSeq > 1 {
-			f.call.Warnf("node %s has pruned its records before %s, so the search misses any descendants that "+
-				"were created there earlier", n.Node, n.Oldest.Format(time.RFC3339))
+		for _, gap := range n.Gaps {
+			f.lacks = append(f.lacks, keyusage.DescribeGap(n.Node, gap)+consequence)
 		}
 	}
+	f.lacks = slices.Compact(f.lacks)
 }

@@ -8,5 +8,6 @@
 // in the response, as answered or with a reason. Paging returns each matching record once.
 //
 // Start reading at [Service.Search]. fanout.go asks the nodes, answer.go is one node's side, and
-// merge.go moves the cursor. caveat.go finds what an answer may lack although every log was read.
+// merge.go moves the cursor. coverage.go decides whether the logs cover a query's period, and caveat.go
+// finds what an answer may lack although they do.
 package auditquery

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/wire"
@@ -26,6 +27,9 @@ type fanout struct {
 	caveats []caveat      // those that the state gives
 	lacks   []string      // caveats that apply to every page, whatever its times
 	doubts  []string      // of all rounds of the request
+
+	needed       time.Time // see dependsOn
+	stoppedAtGap bool      // see mergeUpToGap
 }
 
 // part is one node's share of a page.
@@ -35,6 +39,9 @@ type part struct {
 	answer *answer // nil if the node was not asked or did not answer
 	used   int     // number of the answer's hits that are on the page
 	forged []forgery
+
+	lost         []wire.AuditGap // see readLosses
+	checkpointed uint64          // the last seq in the checkpoint of the node's current tree
 }
 
 // newFanout selects the members to ask and finds their positions.
@@ -53,9 +60,11 @@ func (s *Service) newFanout(c *node.Call, q *query) (*fanout, error) {
 		ids = append(ids, m.NodeID)
 		wanted := slices.Contains(q.nodes, m.NodeID) || q.nodes == nil && !(m.Removed && q.skipRemoved)
 		if wanted && !slices.Contains(q.notNodes, m.NodeID) {
-			f.parts = append(f.parts, &part{id: m.NodeID, position: f.positionOf(m)})
+			p := &part{id: m.NodeID, position: f.positionOf(m)}
+			p.readLosses(c.View.Trees.OfNode(p.id))
+			f.parts = append(f.parts, p)
 			f.checkMember(m)
-			f.checkFindings(f.parts[len(f.parts)-1])
+			f.checkFindings(p)
 		}
 	}
 	for _, id := range slices.Concat(q.nodes, q.notNodes) {
@@ -144,15 +153,20 @@ func (f *fanout) questionFor(p *part) *question {
 
 // advance moves the cursor behind the page and describes every node's part in it.
 func (f *fanout) advance() (out wire.AuditCoverage) {
-	more := false
-	for _, p := range f.parts {
-		gaps := p.advance(f.query.terms)
+	more := f.stoppedAtGap
+	holes := make([][]wire.AuditGap, len(f.parts))
+	for i, p := range f.parts {
+		holes[i] = p.advance(f.query.terms)
+		more = more || p.Why == "" && !p.Done
+	}
+
+	for i, p := range f.parts {
+		gaps := append(f.absencesOnPage(p, more), holes[i]...)
 		out.Nodes = append(out.Nodes, wire.AuditNode{
 			Node: p.id, Answered: p.Why == "", Why: p.Why, FirstSeq: p.FirstSeq, LastSeq: p.LastSeq, Oldest: p.Oldest, UpTo: p.UpTo, Gaps: gaps,
 		})
 		f.cursor.Lost = f.cursor.Lost || len(gaps) > 0
 		out.Incomplete = out.Incomplete || f.cursor.Lost || p.Why != ""
-		more = more || p.Why == "" && !p.Done
 	}
 	if out.Caveats = f.caveatsOfPage(more); len(out.Caveats) > 0 {
 		f.cursor.Lost, out.Incomplete = true, true

@@ -17,7 +17,7 @@ type forgery struct {
 
 // checkFindings accounts for the findings against a node's log. An open one concerns every question that
 // reaches back before it, since a record that was changed may no longer match. Once it is acknowledged, it
-// concerns only a page that shows one of its lines.
+// concerns only a page that shows one of its lines. Lost records remain a gap; see readLosses.
 func (f *fanout) checkFindings(p *part) {
 	last := uint64(math.MaxUint64) // later seqs are those of a later tree
 	for _, t := range slices.Backward(f.call.View.Trees.OfNode(p.id)) {

@@ -90,6 +90,7 @@ func inventory(st *state.State, now time.Time, q *inventoryQuery) wire.AuditInve
 			key.Reused = others > 0
 			if q.detailed {
 				key.AuditKeyDetails = keyDetails(st, k, issuer)
+				addOrigin(&key, st, k)
 			}
 			if q.usage == keyusage.ByVersion && q.matches(&key) {
 				key.Versions = keyVersions(st, k)

@@ -44,6 +44,34 @@ func keyDetails(st *state.State, k *keystate.Key, issuer *issuerstate.Issuer) wi
 	return details
 }
 
+// addOrigin accounts for the life that a key had before it was imported, restored, or adopted.
+func addOrigin(key *wire.AuditKey, st *state.State, k *keystate.Key) {
+	created, imported := k.Created, int64(0)
+	if k.Issuer == "" && (k.Imported || k.ImportRotation) { // the imported versions may have been trimmed
+		imported = k.Created
+	}
+	st.EachVersion(k, func(v *keystate.KeyVersion) {
+		imported = max(imported, importTime(k, v))
+		if v.Imported && v.Created != 0 {
+			created = min(created, v.Created)
+		}
+	})
+
+	key.Imported = timeOf(imported)
+	if created < k.Created {
+		key.Created = timeOf(created)
+		key.Added = timeOf(k.Created)
+	}
+}
+
+// importTime returns when v came to Signet, or 0 if Signet generated it. A restored version keeps its original date.
+func importTime(k *keystate.Key, v *keystate.KeyVersion) int64 {
+	if !v.Imported {
+		return 0
+	}
+	return max(v.Created, k.Created)
+}
+
 func effectiveState(k *keystate.Key, v *keystate.KeyVersion) string {
 	switch active := v.State == keystate.Active; {
 	case active && v.Exhausted() && !k.Convergent:
@@ -75,6 +103,7 @@ func keyVersions(st *state.State, k *keystate.Key) (versions []wire.AuditKeyVers
 			Version:   int(v.Number),
 			State:     string(v.State),
 			Created:   timeOf(v.Created),
+			Imported:  timeOf(importTime(k, v)),
 			Device:    device,
 			DeviceKey: label,
 		})

@@ -80,6 +80,11 @@ func (s *Service) inventoryWithUsage(ctx context.Context, c *node.Call, q *inven
 
 	// Former nodes affect only the keys that they knew, so Apply must not see their gaps in the coverage.
 	count.counts.FormerNodesUntil = former.until
+	for _, n := range out.Usage.Nodes {
+		if joinedWithLog(c.View.Trees, n) {
+			count.counts.NewNodes = append(count.counts.NewNodes, n.Node)
+		}
+	}
 	count.counts.Apply(&out, len(q.nodes) > 0 || q.skipRemoved)
 	out.Usage.Extend(former.AuditCoverage)
 	if q.usage == keyusage.ByOperation {

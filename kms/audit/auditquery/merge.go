@@ -59,14 +59,16 @@ func (p *part) advance(t terms) (gaps []wire.AuditGap) {
 		return nil
 	}
 	p.ByTime = p.ByTime && !p.Done
+	covers := a.Progress.Covers
 	for _, h := range a.Progress.Holes {
 		gaps = append(gaps, wire.AuditGap{From: h.From, To: h.To, Cause: h.Cause, Earliest: h.Earliest, Latest: h.Latest, Exact: h.Exact})
 	}
-	covers := a.Progress.Covers
-	if p.lostToPruning(t, covers) && !slices.ContainsFunc(gaps, func(g wire.AuditGap) bool { return g.Cause == audit.HolePruned }) {
-		gaps = append(gaps, wire.AuditGap{From: 1, To: covers.FirstSeq - 1, Cause: audit.HolePruned})
+	if p.prunedMeanwhile(t, covers) {
+		gaps = append(gaps, wire.AuditGap{
+			From: p.FirstSeq, To: covers.FirstSeq - 1, Cause: audit.HolePruned, Latest: covers.Oldest,
+		})
 	}
-	if p.FirstSeq == 0 {
+	if p.FirstSeq == 0 || covers.FirstSeq < p.FirstSeq { // it is lowered when records turn out to be missing
 		p.FirstSeq, p.Oldest = covers.FirstSeq, covers.Oldest
 	}
 	if t.Mode != newestFirst {
@@ -77,18 +79,12 @@ func (p *part) advance(t terms) (gaps []wire.AuditGap) {
 	return gaps
 }
 
-// lostToPruning reports whether this page touches the beginning of the log, and the question reaches
-// further back. A question without times is about the records that were kept when it began.
-func (p *part) lostToPruning(t terms, covers search.Coverage) bool {
-	from, to := t.Filter.From, t.Filter.To
+// prunedMeanwhile reports whether this page touches the beginning of the log, and the node has pruned records of the
+// query's period since the first page.
+func (p *part) prunedMeanwhile(t terms, covers search.Coverage) bool {
 	atBeginning := t.Mode == newestFirst && p.Done || t.Mode != newestFirst && p.After == 0
-	if !atBeginning || t.Mode == following || covers.FirstSeq <= 1 {
-		return false
-	}
-	if !from.IsZero() {
-		return from.Before(covers.Oldest)
-	}
-	return p.FirstSeq != 0 && p.FirstSeq < covers.FirstSeq || !to.IsZero() && !to.After(covers.Oldest)
+	hasMoved := p.FirstSeq != 0 && p.FirstSeq < covers.FirstSeq
+	return atBeginning && hasMoved && t.Mode != following && t.Filter.From.Before(covers.Oldest)
 }
 
 // keepHits makes a the answer of a search that stopped just before hit number n, counted from 0.

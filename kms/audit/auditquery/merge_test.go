@@ -130,11 +130,60 @@ func TestPrunedRecordsAreAGapIfAskedFor(t *testing.T) {
 		"pruned meanwhile": {firstSeq: 10, gaps: 1},
 	} {
 		for _, m := range []mode{newestFirst, oldestFirst, counting} {
-			p := &part{position: &position{FirstSeq: tc.firstSeq}, answer: &answer{Progress: search.Progress{Covers: search.Coverage{FirstSeq: 50, Oldest: oldest}}}}
-			if gaps := p.advance(terms{Mode: m, Filter: tc.filter}); len(gaps) != tc.gaps {
+			p := prunedPart("a", oldest)
+			p.FirstSeq = tc.firstSeq
+			f := &fanout{query: &query{terms: terms{Mode: m}}, filter: tc.filter, cursor: new(cursor), parts: []*part{p}}
+			if gaps := f.advance().Nodes[0].Gaps; len(gaps) != tc.gaps {
 				t.Errorf("%s, %s: %v", name, m, gaps)
 			}
 		}
+	}
+}
+
+// prunedPart returns a node that has pruned its records before oldest, and found hits at the given times.
+func prunedPart(id string, oldest time.Time, hits ...int64) *part {
+	a := &answer{Rules: matchRules, LastSeq: 99}
+	a.Progress.Covers = search.Coverage{FirstSeq: 50, Oldest: oldest}
+	for i, at := range hits {
+		a.Hits = append(a.Hits, search.Hit{Seq: uint64(99 - i), Time: time.Unix(at, 0)})
+	}
+	return &part{id: id, position: new(position), answer: a}
+}
+
+func TestUnevenPruningAffectsOnlyTheOlderChangesOfAHistory(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		changes    []int64 // on the quiet node; the busy one has pruned its records before 200
+		shown      int
+		more       bool
+		incomplete bool
+	}{
+		{changes: []int64{300, 250}, shown: 2},
+		{changes: []int64{300, 150}, shown: 1, more: true},
+		{changes: []int64{150}, shown: 1, incomplete: true},
+	} {
+		f := &fanout{query: &query{terms: terms{Mode: newestFirst}, limit: defaultLimit}, cursor: new(cursor)}
+		f.parts = []*part{prunedPart("busy", time.Unix(200, 0)), prunedPart("quiet", time.Unix(100, 0), tc.changes...)}
+
+		records := f.mergeUpToGap()
+		for _, r := range records {
+			f.dependsOn(r.Time)
+		}
+		out := f.advance()
+		if len(records) != tc.shown || (out.Next != "") != tc.more || out.Incomplete != tc.incomplete {
+			t.Errorf("%+v: got %d records and %+v", tc, len(records), out)
+		}
+	}
+}
+
+func TestLogThatIsShorterThanItsCheckpointIsIncompleteBeforeItsFinding(t *testing.T) {
+	t.Parallel()
+	p := &part{position: new(position), checkpointed: 9, answer: &answer{LastSeq: 3, Time: time.Unix(1, 0)}}
+	f := &fanout{query: &query{terms: terms{Mode: counting}}, cursor: new(cursor), parts: []*part{p}}
+
+	want := []wire.AuditGap{{From: 4, To: 9, Cause: "lost", Latest: time.Unix(1, 0)}}
+	if got := f.advance().Nodes[0].Gaps; !slices.Equal(got, want) {
+		t.Errorf("got the gaps %v, want %v", got, want)
 	}
 }
 

@@ -68,6 +68,7 @@ type query struct {
 	nodes       []string
 	notNodes    []string // excluded nodes
 	skipRemoved bool
+	period      period // replaces the filter's times in deciding whether the answer is complete
 }
 
 func badRequest(format string, args ...any) error {

@@ -35,8 +35,10 @@ func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (ou
 			changed := f.round(ctx)
 			out.Records = merge(f.parts, f.query.Mode, f.query.limit)
 			out.AuditCoverage = f.advance()
-			gaps := slices.ContainsFunc(out.Nodes, func(n wire.AuditNode) bool { return len(n.Gaps) > 0 })
-			if len(out.Records) > 0 || changed || gaps || !time.Now().Before(end) {
+			holes := slices.ContainsFunc(f.parts, func(p *part) bool {
+				return p.answer != nil && len(p.answer.Progress.Holes) > 0
+			})
+			if len(out.Records) > 0 || changed || holes || !time.Now().Before(end) {
 				break
 			}
 			clock.Sleep(ctx, followInterval)

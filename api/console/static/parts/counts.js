@@ -1,7 +1,7 @@
 // Counts how keys were used, from the audit log.
 import { usePermitted } from "./actions.js";
 import { lacksOf, readPage } from "./pages.js";
-import { minuteOf, now } from "./time.js";
+import { now } from "./time.js";
 
 const hour = 3_600_000, day = 24 * hour, mostPages = 10;
 
@@ -16,8 +16,7 @@ async function countSince(from, period, { timed, ...filters }, signal) {
   do pages.push(await readPage("count", { ...query, after: pages.at(-1)?.next }, signal));
   while (pages.at(-1).next && pages.length < mostPages);
 
-  const pruned = pages[0].nodes.filter((n) => n.first_seq > 1 && Date.parse(n.oldest) > from);
-  const missing = [...lacksOf(pages), ...pruned.map((n) => `Node ${n.node} has no records before ${minuteOf(n.oldest)}.`)];
+  const missing = lacksOf(pages);
   if (pages.at(-1).next) missing.push("Counting took too long, so the newest records are left out.");
   if (pages.at(-1).incomplete && !missing.length) missing.push("Some records couldn't be read.");
   return { groups: pages.flatMap((page) => page.groups ?? []), missing };

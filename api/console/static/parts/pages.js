@@ -59,9 +59,11 @@ const reasons = new Map(Object.entries({
 }));
 
 function gapText(node, { from, to, cause, earliest, latest, exact }) {
-  const times = earliest && latest
-    ? `, ${exact ? "" : "probably "}written from ${dateTime(earliest)} to ${dateTime(latest)} UTC` : "";
-  return `Node ${node}: records ${number(from)} to ${number(to)} are ${cause}${times}. Look for them in a sink or a backup.`;
+  const written = exact || cause === "pruned" || cause === "lost" ? "written" : "probably written";
+  const period = earliest ? `from ${dateTime(earliest)} to` : "before";
+  const times = latest ? `, ${written} ${period} ${dateTime(latest)} UTC` : "";
+  const remedy = cause === "pruned" ? "Choose a later period" : "Look for them in a sink or a backup";
+  return `Node ${node}: records ${number(from)} to ${number(to)} are ${cause}${times}. ${remedy}.`;
 }
 
 /** Returns one sentence for each thing that the pages lack. */

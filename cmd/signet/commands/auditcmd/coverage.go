@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
@@ -23,7 +24,9 @@ func problemsOf(n wire.AuditNode) (problems []string) {
 	for _, g := range n.Gaps {
 		remedy := "look for them in a sink or a backup, and see docs/audit-search.md#is-anything-missing"
 		if g.Cause == "pruned" {
-			remedy = "use --since with a time after " + cli.Cell(n.Oldest)
+			remedy = "use --since with a time after " + cli.Cell(cmp.Or(g.Latest, n.Oldest))
+		} else if g.Cause == keyusage.CauseLost {
+			remedy = "use --since with a later time, or " + remedy
 		} else if g.Exact {
 			remedy = "search a different period, or " + remedy
 		}
@@ -36,8 +39,11 @@ func problemsOf(n wire.AuditNode) (problems []string) {
 // so that they exclude an exact gap when they are passed to --until or --since.
 func timesOf(g wire.AuditGap) string {
 	earliest, latest := cli.Cell(g.Earliest), cli.Cell(g.Latest.Add(time.Second))
+	certain := g.Exact || g.Cause == "pruned" || g.Cause == keyusage.CauseLost
 	switch {
-	case g.Exact:
+	case certain && g.Earliest.IsZero() && !g.Latest.IsZero():
+		return ", written before " + latest
+	case certain && !g.Earliest.IsZero():
 		return fmt.Sprintf(", written between %s and %s", earliest, latest)
 	case !g.Earliest.IsZero() && !g.Latest.IsZero():
 		return fmt.Sprintf(", probably written between %s and %s", earliest, latest)

@@ -120,7 +120,7 @@ func inventorySection(keys []wire.AuditKey) section {
 	columns := cli.Row{
 		"name", "kind", "mount", "type", "algorithm", "quantum_safe", "owner", "description", "tags", "created",
 		"age_days", "version", "state", "last_rotation", "next_rotation", "usage", "last_used", "requests",
-		"usage_note", "approval_rule", "device", "device_key",
+		"usage_note", "approval_rule", "device", "device_key", "imported",
 	}
 	return sectionOf("key inventory", columns, keys, func(k wire.AuditKey) cli.Row {
 		var tags []string
@@ -137,7 +137,7 @@ func inventorySection(keys []wire.AuditKey) section {
 			k.Name, k.Kind, k.Mount, k.Type, k.Algorithm, k.QuantumSafe.Value, k.Owner, k.Description,
 			strings.Join(tags, ", "), k.Created, ageInDays(k), k.Version, k.State, timeCell(k.LastRotation),
 			timeCell(k.NextRotation), k.Usage.Status, timeCell(k.Usage.Last), k.Usage.Requests,
-			k.Usage.Reason, approval, k.Device, k.DeviceKey,
+			k.Usage.Reason, approval, k.Device, k.DeviceKey, timeCell(k.Imported),
 		}
 	})
 }
@@ -165,7 +165,7 @@ func inventorySummary(keys []wire.AuditKey) section {
 
 		noUse := map[string]string{wire.UsageNever: "never", wire.UsageUnused: "not in the period"}[k.Usage.Status]
 		row := cli.Row{
-			k.Name, keyType, k.QuantumSafe.Value, k.Owner, fmt.Sprintf("%dd", ageInDays(k)),
+			k.Name, keyType, k.QuantumSafe.Value, k.Owner, ageCell(k),
 			dateOr(k.LastRotation, "never"), dateOr(k.NextRotation, ""),
 			dateOr(k.Usage.Last, cmp.Or(noUse, "unknown")), approval,
 		}
@@ -207,6 +207,15 @@ func (r *run) printKeysWithVersions(keys []wire.AuditKey) error {
 }
 
 func ageInDays(k wire.AuditKey) int { return int(time.Since(k.Created) / (24 * time.Hour)) }
+
+// ageCell says at a terminal that an imported key may be older, unless the key came with its date.
+func ageCell(k wire.AuditKey) cli.Variant {
+	age := fmt.Sprintf("%dd", ageInDays(k))
+	if k.Imported.IsZero() || !k.Added.IsZero() {
+		return cli.Variant{Piped: age, Terminal: age}
+	}
+	return cli.Variant{Piped: age, Terminal: "at least " + age}
+}
 
 func dateOr(t time.Time, absent string) string {
 	if t.IsZero() {

@@ -109,11 +109,13 @@ func isOutage(err error) bool {
 
 // noteChanges reports new gaps, and the nodes that stopped or resumed answering.
 func (r *run) noteChanges(before, now []wire.AuditNode) {
-	why := map[string]string{}
+	why, gaps := map[string]string{}, map[string][]wire.AuditGap{}
 	for _, n := range before {
-		why[n.Node] = n.Why
+		why[n.Node], gaps[n.Node] = n.Why, n.Gaps
 	}
 	for _, n := range now {
+		isKnown := func(g wire.AuditGap) bool { return slices.Contains(gaps[n.Node], g) }
+		n.Gaps = slices.DeleteFunc(slices.Clone(n.Gaps), isKnown) // every page repeats a lost log
 		if n.Answered && why[n.Node] != "" {
 			r.Note("node " + cli.Printable(n.Node) + " is responding again")
 		}

@@ -36,6 +36,7 @@ const cellsOf = ({ tags = {}, usage, approval_rule: rule, ...key }) => ({
   approval_rule: rule && `${rule.required} of ${rule.approvers.join(", ")}`,
   device: key.device,
   device_key: key.device_key,
+  imported: toSecond(key.imported),
 });
 
 /** @param {Fields[]} keys */

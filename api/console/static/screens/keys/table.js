@@ -48,6 +48,16 @@ export const basicColumns = [
 /** @param {Fields} key */
 export const ageInDays = (key) => Math.max(0, Math.floor((now() - Date.parse(key.created)) / 86_400_000));
 
+/**
+ * An imported key may be older than it seems, unless it came with its date.
+ * @param {Fields} key
+ */
+function ageOf(key) {
+  const age = ageInDays(key) ? duration(ageInDays(key) * 86_400, 1) : "";
+  if (!key.imported || key.added) return age || "< 1 day";
+  return age ? `At least ${age}` : "Unknown";
+}
+
 /** @param {string} text */
 const muted = (text) => html`<span class="muted">${text}</span>`;
 
@@ -62,8 +72,7 @@ export const inventoryColumns = (days) => [
     sort: "-created",
     look: "nowrap",
     label: "Age",
-    cell: (key) => html`
-      <time title=${dateOf(key.created)}>${ageInDays(key) ? duration(ageInDays(key) * 86_400, 1) : "< 1 day"}</time>`,
+    cell: (key) => html`<time title=${dateOf(key.created)}>${ageOf(key)}</time>`,
   },
   {
     title: "Last rotation",
