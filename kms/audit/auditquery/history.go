@@ -52,7 +52,11 @@ func (s *Service) History(ctx context.Context, c *node.Call, rawQuery string) (o
 		h.kindOfWrite = kindsOfWrites(h.Kind)
 
 		f.round(ctx)
-		out.Changes = h.changes(merge(f.parts, newestFirst, f.query.limit))
+		out.Changes = h.changes(f.mergeUpToGap())
+		for _, change := range out.Changes {
+			f.dependsOn(change.Time)
+		}
+
 		f.lacks = h.lacks
 		out.AuditCoverage = f.advance()
 	})
