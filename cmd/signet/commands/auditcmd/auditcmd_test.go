@@ -153,7 +153,7 @@ func TestUsageErrors(t *testing.T) {
 		"search --text " + strings.Repeat("x", 100_000): "at most 512 bytes", "search" + strings.Repeat(" --text a", 65): "8 for --text",
 		"search --node " + strings.Repeat("a,", 65): "at most 64", "search --issuer acme": "use --key", "tail --user=ci": "use --who",
 		"search --descendants": "needs --accessor", "tail -f --accessor a --descendants": "--follow",
-		"history policy": "kind and name", "history key web": "KIND must be",
+		"history policy": "kind and name", "history key web": "KIND must be", "history all ci": "leave out the name",
 		"history policy sgt." + strings.Repeat("a", 43): "not a token",
 		"report --user ci": "use signet audit count --who", "search --colour": "unknown flag", "count --by " + strings.Repeat("x", 513): "at most 512",
 		"count --node=": "empty", "tail -n 10001": "0 to 10000", "tail -f --until 1h": "combined",
