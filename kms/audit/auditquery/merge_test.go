@@ -132,7 +132,8 @@ func TestPrunedRecordsAreAGapIfAskedFor(t *testing.T) {
 		for _, m := range []mode{newestFirst, oldestFirst, counting} {
 			p := prunedPart("a", oldest)
 			p.FirstSeq = tc.firstSeq
-			f := &fanout{query: &query{terms: terms{Mode: m}}, filter: tc.filter, cursor: new(cursor), parts: []*part{p}}
+			f := &fanout{query: &query{terms: terms{Mode: m}}, filter: tc.filter, cursor: new(cursor)}
+			f.parts = []*part{p}
 			if gaps := f.advance().Nodes[0].Gaps; len(gaps) != tc.gaps {
 				t.Errorf("%s, %s: %v", name, m, gaps)
 			}
