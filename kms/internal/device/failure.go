@@ -31,6 +31,7 @@ const (
 	KeyAmbiguous   Cause = "key_ambiguous" // several keys have the label
 	KeyUnusable    Cause = "key_unusable"  // the key's type, attributes, or label rule it out
 	Unsupported    Cause = "unsupported"   // the device doesn't offer the requested hash or padding
+	Throttled      Cause = "throttled"     // the device rejected the call because of a rate quota
 	Failed         Cause = "failed"        // any other error from the device
 	WrongSignature Cause = "wrong_signature"
 )
@@ -39,7 +40,7 @@ const (
 func Causes() []Cause {
 	return []Cause{
 		StartFailed, Crashed, Timeout, ProtocolError, Unreachable, SessionLost, WrongPIN, PINLocked,
-		KeyNotFound, KeyAmbiguous, KeyUnusable, Unsupported, Failed, WrongSignature,
+		KeyNotFound, KeyAmbiguous, KeyUnusable, Unsupported, Throttled, Failed, WrongSignature,
 	}
 }
 

@@ -6,8 +6,12 @@ import "strconv"
 // fields. cmd/signet-seal-pkcs11 is a separate module, and has its own copy of these types.
 const ProtocolVersion = 1
 
-// maxLine is the size limit of a message in bytes.
+// maxLine is the size limit of a response in bytes.
 const maxLine = 16 << 10
+
+// MaxMessage is the size limit of what an Ed25519 key signs, in bytes. A request then fits in the 64 KiB that a program
+// accepts.
+const MaxMessage = 16 << 10
 
 // The operations. A connection begins with OpHello and OpLogin. Later requests may be answered in any order.
 const (
@@ -15,6 +19,7 @@ const (
 	OpLogin    = "login"    // try the PIN once
 	OpProbe    = "probe"    // check that the device responds, and that the login is still valid
 	OpDescribe = "describe" // read a key's public half and attributes
+	OpList     = "list"     // list the labels of the keys; a program of release 0.7.0 responds with ProtocolError
 	OpSign     = "sign"
 )
 
@@ -22,7 +27,8 @@ const (
 const (
 	SchemeECDSA    = "ecdsa" // the signature is in ASN.1 DER
 	SchemePKCS1v15 = "pkcs1v15"
-	SchemePSS      = "pss" // MGF1 uses the digest's hash
+	SchemePSS      = "pss"     // MGF1 uses the digest's hash
+	SchemeEd25519  = "ed25519" // Digest is the whole message, of at most MaxMessage bytes, and Hash is empty
 )
 
 // A Request is a message to the program.
@@ -37,6 +43,9 @@ type Request struct {
 	Hash   string `json:"hash,omitempty"` // as in the API, such as "sha2-256"
 	Salt   int    `json:"salt,omitempty"` // in bytes, for SchemePSS
 	Digest []byte `json:"digest,omitempty"`
+
+	Prefix string `json:"prefix,omitempty"` // for OpList; only labels that begin with this
+	After  string `json:"after,omitempty"`  // for OpList; only labels that sort after this
 }
 
 // A Response is the program's reply to the request with the same ID.
@@ -51,6 +60,9 @@ type Response struct {
 
 	Key       *Key   `json:"key,omitempty"`       // for OpDescribe
 	Signature []byte `json:"signature,omitempty"` // for OpSign
+
+	Labels []string `json:"labels,omitempty"` // for OpList; sorted, and as many as fit in 8 KiB of JSON
+	More   bool     `json:"more,omitempty"`   // for OpList; further labels follow
 }
 
 // A Key is what a device reports about one of its keys. An attribute is false if the device doesn't report it.
