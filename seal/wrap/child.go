@@ -13,7 +13,7 @@ type Child struct {
 	net.Conn
 
 	cmd    *exec.Cmd
-	stderr *boundedBuffer
+	stderr *messageLog
 	exited chan struct{}
 }
 
@@ -26,7 +26,7 @@ func StartChild(command []string) (*Child, error) {
 
 	c := &Child{
 		cmd:    exec.Command(command[0], command[1:]...),
-		stderr: &boundedBuffer{limit: maxStderr, overflow: func() {}},
+		stderr: &messageLog{},
 		exited: make(chan struct{}),
 	}
 	c.cmd.Dir = "/"
@@ -69,14 +69,16 @@ func (c *Child) Kill() {
 // Exited returns a channel that is closed once the program has exited.
 func (c *Child) Exited() <-chan struct{} { return c.exited }
 
-// Outcome waits for the program to exit. It returns a summary that is safe to show, and the filtered stderr, which
-// belongs only in the server log.
-func (c *Child) Outcome() (summary, stderr string) {
+// Outcome waits for the program to exit, and returns a summary that is safe to show.
+func (c *Child) Outcome() string {
 	<-c.exited
 
-	summary = "its program was killed by a signal"
 	if status := c.cmd.ProcessState.ExitCode(); status >= 0 {
-		summary = fmt.Sprintf("its program exited with status %d%s", status, statusMeaning(status))
+		return fmt.Sprintf("its program exited with status %d%s", status, statusMeaning(status))
 	}
-	return summary, sanitizeStderr(c.stderr.contents())
+	return "its program was killed by a signal"
 }
+
+// Messages returns the first and the last lines that the program has written to stderr since the previous call. They
+// are filtered like those of a seal's commands, and belong only in the server log.
+func (c *Child) Messages() string { return c.stderr.take() }

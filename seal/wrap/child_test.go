@@ -27,12 +27,29 @@ func TestChildGetsNoTokensAndItsStderrIsFiltered(t *testing.T) {
 		t.Errorf("the child sent %q, want an empty token", sent)
 	}
 
-	summary, stderr := child.Outcome()
+	summary := child.Outcome()
 	if !strings.Contains(summary, "status 64 (its arguments") {
 		t.Errorf("the summary %q doesn't explain the exit status", summary)
 	}
-	if stderr != "wrong …" {
+	if stderr := child.Messages(); stderr != "wrong …" {
 		t.Errorf("got the stderr %q, want the number masked", stderr)
+	}
+}
+
+func TestLongStderrKeepsItsFirstAndLastLines(t *testing.T) {
+	t.Parallel()
+	var log messageLog
+	noise := strings.Repeat("noise\n", 1000)
+	for _, part := range []string{"the fir", "st\n\n", noise, strings.Repeat("x", 1<<20) + "\nthe last"} {
+		_, _ = log.Write([]byte(part))
+	}
+
+	want := "the first" + strings.Repeat(" / noise", 9) + " / …" + strings.Repeat(" / noise", 8) + " / … / the last"
+	if got := log.take(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := log.take(); got != "" {
+		t.Errorf("got %q again", got)
 	}
 }
 

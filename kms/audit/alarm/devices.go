@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 )
 
-// deviceRecovery is how long a device must work before device_unavailable clears. A device that hangs on every
+// deviceRecovery is how long a device must work before an alarm about it clears. A device that hangs on every
 // signature is ready again after each restart, and would otherwise raise a new alarm every few seconds.
 const deviceRecovery = time.Minute
 
@@ -16,6 +16,7 @@ const deviceRecovery = time.Minute
 type deviceHistory struct {
 	status             device.Status
 	lastFailure        time.Time
+	lastKeyFailure     time.Time
 	lastWrongSignature time.Time
 }
 
@@ -29,17 +30,26 @@ func (s *Service) checkDevices(now time.Time, found map[key]finding) {
 	for _, status := range s.deviceStatus() {
 		h := s.devices[status.Name]
 		if h == nil { // restarting the node doesn't show that a problem is over
-			h = &deviceHistory{lastFailure: s.started, lastWrongSignature: s.started}
+			h = &deviceHistory{lastFailure: s.started, lastKeyFailure: s.started, lastWrongSignature: s.started}
 			s.devices[status.Name] = h
 		}
+
+		running := status.State == device.Ready || status.State == device.Degraded
 
 		unavailable := key{deviceUnavailable, status.Name}
 		if cause := h.failureCause(status); cause != "" {
 			h.lastFailure = now
-			fields := map[string]string{"cause": string(cause), "reason": gate.Scrub(status.Message)}
-			found[unavailable] = finding{raise: true, fields: fields}
-		} else if status.State != device.Ready || now.Sub(h.lastFailure) < deviceRecovery {
+			found[unavailable] = deviceFinding(cause, status)
+		} else if !running || now.Sub(h.lastFailure) < deviceRecovery {
 			found[unavailable] = finding{}
+		}
+
+		keyFailing := key{deviceKeyFailing, status.Name}
+		if status.State == device.Degraded && !status.AllKeys {
+			h.lastKeyFailure = now
+			found[keyFailing] = deviceFinding(status.Cause, status)
+		} else if now.Sub(h.lastKeyFailure) < deviceRecovery {
+			found[keyFailing] = finding{}
 		}
 
 		wrong := key{deviceWrongSignature, status.Name}
@@ -54,17 +64,17 @@ func (s *Service) checkDevices(now time.Time, found map[key]finding) {
 	}
 }
 
-// failureCause returns why the device is failing or has failed since the previous round, or "".
-func (h *deviceHistory) failureCause(status device.Status) device.Cause {
-	if status.Cause != "" {
-		return status.Cause
-	}
+func deviceFinding(cause device.Cause, status device.Status) finding {
+	return finding{raise: true, fields: map[string]string{"cause": string(cause), "reason": gate.Scrub(status.Message)}}
+}
 
-	for _, cause := range device.Causes() {
-		chosenByCaller := cause == device.Unsupported
-		if !chosenByCaller && h.newFailures(status, cause) > 0 {
-			return cause
-		}
+// failureCause returns why the whole device is failing or has failed since the previous round, or "".
+func (h *deviceHistory) failureCause(status device.Status) device.Cause {
+	switch {
+	case status.State == device.Unavailable, status.AllKeys:
+		return status.Cause
+	case status.Outages > h.status.Outages:
+		return status.LastOutage
 	}
 	return ""
 }

@@ -33,18 +33,37 @@ func TestDeviceUnavailable(t *testing.T) {
 
 func TestDeviceThatFailsBetweenRounds(t *testing.T) {
 	n := watch(t)
-	n.Alarms.SetDevice(readyAfter(device.Timeout, 1))
+	status := device.Status{Name: "hsm", State: device.Ready, Outages: 1, LastOutage: device.Timeout}
+	n.Alarms.SetDevice(status)
 	n.after(40*time.Second, "raised device_unavailable hsm")
 
-	n.Alarms.SetDevice(readyAfter(device.Timeout, 2))
+	status.Outages++
+	n.Alarms.SetDevice(status)
 	n.after(40 * time.Second)
 	n.after(40*time.Second, "cleared device_unavailable hsm")
+}
+
+func TestFailingKeyIsNotAFailingDevice(t *testing.T) {
+	n := watch(t)
+	status := readyAfter(device.Unreachable, 5)
+	status.State = device.Degraded
+	status.Cause = device.Unreachable
+	n.Alarms.SetDevice(status)
+	n.after(time.Second, "raised device_key_failing hsm")
+
+	status.AllKeys = true
+	n.Alarms.SetDevice(status)
+	n.after(time.Second, "raised device_unavailable hsm")
+	n.after(2*time.Minute, "cleared device_key_failing hsm")
+
+	n.Alarms.SetDevice(readyAfter(device.Unreachable, 5))
+	n.after(2*time.Minute, "cleared device_unavailable hsm")
 }
 
 func TestDeviceWrongSignature(t *testing.T) {
 	n := watch(t)
 	n.Alarms.SetDevice(readyAfter(device.WrongSignature, 1))
-	n.after(time.Second, "raised device_unavailable hsm", "raised device_wrong_signature hsm")
-	n.after(2*time.Minute, "cleared device_unavailable hsm")
+	n.after(time.Second, "raised device_wrong_signature hsm")
+	n.after(2 * time.Minute)
 	n.after(quiet, "cleared device_wrong_signature hsm")
 }

@@ -24,6 +24,7 @@ const (
 	issuerKeysOld  = "issuer_keys_old"
 
 	deviceUnavailable    = "device_unavailable"
+	deviceKeyFailing     = "device_key_failing"
 	deviceWrongSignature = "device_wrong_signature"
 )
 
@@ -56,6 +57,7 @@ var kinds = [...]kind{
 	{sealToken, true, "the token of a transit seal expires soon or has expired"},
 	{issuerKeysOld, true, "the keys of another issuer cannot be fetched"},
 	{deviceUnavailable, true, "a signing device is failing on this node"},
+	{deviceKeyFailing, true, "a key in a signing device is failing on this node"},
 	{deviceWrongSignature, true, "a signing device returned a signature that doesn't match its public key"},
 }
 

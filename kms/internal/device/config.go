@@ -25,7 +25,8 @@ type Program interface {
 	io.ReadWriteCloser
 	Kill()
 	Exited() <-chan struct{}
-	Outcome() (summary, stderr string)
+	Outcome() string
+	Messages() string
 }
 
 func (c *Config) launch() (Program, error) {

@@ -16,6 +16,8 @@ type connection struct {
 
 	signatures atomic.Uint64 // responses that contained a signature, which show that the device is making progress
 
+	users sync.WaitGroup // the requests that have been given this connection, and haven't returned yet
+
 	breakOnce sync.Once
 	broken    chan struct{} // closed once the program must be replaced
 	reason    *failure      // set before broken is closed
@@ -45,6 +47,36 @@ func (c *connection) fail(reason *failure) {
 		close(c.broken)
 		_ = c.program.Close()
 	})
+}
+
+func (c *connection) isBroken() bool {
+	select {
+	case <-c.broken:
+		return true
+	default:
+		return false
+	}
+}
+
+// end gives the program of a broken connection some time to exit, and then kills it. It reports whether the program has
+// exited.
+func (c *connection) end() (exited bool) {
+	if c.reason.cause == Timeout {
+		c.program.Kill()
+	}
+
+	select {
+	case <-c.program.Exited():
+		return true
+	case <-time.After(exitGrace):
+		c.program.Kill()
+		return false
+	}
+}
+
+func (c *connection) awaitExit() {
+	c.end()
+	<-c.program.Exited()
 }
 
 func (c *connection) readResponses() {

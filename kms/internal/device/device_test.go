@@ -26,6 +26,7 @@ type node struct {
 	hsm    *devicetest.HSM
 	config device.Config
 	turn   device.Turn
+	logs   hclog.Logger
 }
 
 func newNode(t *testing.T) *node {
@@ -33,6 +34,7 @@ func newNode(t *testing.T) *node {
 	hsm.Generate("signet-1", keystate.ECDSAP256)
 	n := &node{t: t, hsm: hsm, config: hsm.Config(), turn: func() (int, int) { return 0, 1 }}
 	n.config.Timeout = timeout
+	n.logs = hclog.NewNullLogger()
 	return n
 }
 
@@ -43,7 +45,7 @@ func simulate(t *testing.T, test func(*testing.T, *node)) {
 
 // start starts the node as a new process would.
 func (n *node) start() {
-	n.Set = device.NewSet([]device.Config{n.config}, hclog.NewNullLogger(), n.turn)
+	n.Set = device.NewSet([]device.Config{n.config}, n.logs, n.turn)
 	n.Start()
 	n.t.Cleanup(n.Stop)
 }
@@ -136,24 +138,6 @@ func TestProbeAndBackoff(t *testing.T) {
 	})
 }
 
-func TestMissingKeyDoesNotRestartTheProgram(t *testing.T) {
-	t.Parallel()
-	simulate(t, func(t *testing.T, n *node) {
-		n.start()
-		n.hsm.Generate("payroll", keystate.ECDSAP256)
-		want(t, "code outside the prefix", errs.Code(n.signWith("payroll", device.Wait{})), "device_unavailable")
-		want(t, "code for a missing key", errs.Code(n.signWith("signet-2", device.Wait{})), "device_unavailable")
-
-		n.wantSign(device.Wait{}, nil, 0)
-		n.wantState(device.Degraded, device.KeyNotFound)
-
-		n.hsm.Generate("signet-2", keystate.ECDSAP256)
-		want(t, "code once the key exists", errs.Code(n.signWith("signet-2", device.Wait{})), "")
-		n.wantState(device.Ready, "")
-		want(t, "logins", n.hsm.Logins(), 1)
-	})
-}
-
 func TestSlowDeviceIsNotRestarted(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n *node) {
@@ -220,6 +204,25 @@ func TestQueueIsBounded(t *testing.T) {
 		time.Sleep(1250 * time.Millisecond)
 		n.wantSign(device.Wait{Patient: true}, nil, 5500*time.Millisecond)
 		want(t, "logins", n.hsm.Logins(), 1)
+	})
+}
+
+func TestOneCallerCannotFillTheQueue(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n *node) {
+		n.hsm.OnSign(func() { time.Sleep(300 * time.Millisecond) })
+		n.start()
+		for range 1000 {
+			go func() { _ = n.signWith("signet-1", device.Wait{Caller: "greedy"}) }()
+		}
+		synctest.Wait()
+
+		n.wantSign(device.Wait{Caller: "greedy"}, errs.Busy, 0)
+		n.wantSign(device.Wait{Caller: "modest"}, nil, 600*time.Millisecond)
+
+		time.Sleep(2 * time.Second)
+		want(t, "waiting requests", n.Status()[0].Waiting, 0)
+		want(t, "operations in flight", n.Status()[0].InFlight, 0)
 	})
 }
 

@@ -13,7 +13,7 @@ import (
 // A Cause says why a device or one of its operations failed. The values appear in the protocol and in metrics.
 type Cause string
 
-// Causes that affect the whole device.
+// Causes that affect the whole device. If an operation reports Unreachable, a probe decides whether that is so.
 const (
 	StartFailed   Cause = "start_failed" // the command, the library, or the PIN file can't be used
 	Crashed       Cause = "crashed"
@@ -47,10 +47,38 @@ func Causes() []Cause {
 // ErrWrongSignature is matched by the error for a signature that failed verification.
 var ErrWrongSignature = errors.New("the device's signature doesn't match the stored public key")
 
+// ErrFailed is matched by an adoption's error if the device gave no clear reason, so that other options may work.
+var ErrFailed = errors.New("the device rejected the operation")
+
 // A failure is a cause with an explanation for operators.
 type failure struct {
 	cause   Cause
 	message string
+
+	err  error       // only for the server log, because it may contain a path; usually nil
+	from *connection // set if the failure is a program's response to an operation on a key
+}
+
+// unexplained reports whether the failure could be due to the options, the key, the program, or the device. Some
+// libraries report every error of a remote call as an error of the device.
+func (f *failure) unexplained() bool {
+	return f.from != nil && (f.cause == Failed || f.cause == Unreachable)
+}
+
+// logFields describes the failure, with anything that conn's program has printed. conn may be nil.
+func (f *failure) logFields(conn *connection) []any {
+	fields := []any{"cause", string(f.cause), "reason", f.message}
+	if f.err != nil {
+		fields = append(fields, "error", f.err)
+	}
+	if conn == nil {
+		return fields
+	}
+
+	if text := conn.program.Messages(); text != "" {
+		fields = append(fields, "stderr", text)
+	}
+	return fields
 }
 
 func failuref(cause Cause, format string, args ...any) *failure {
@@ -86,6 +114,14 @@ func printable(text string, limit int) string {
 		return ' '
 	}, text))
 }
+
+// marked makes an error also match a sentinel, without changing its text.
+type marked struct {
+	error
+	sentinel error
+}
+
+func (m marked) Unwrap() []error { return []error{m.error, m.sentinel} }
 
 // unavailable returns the error for an API caller, who learns only the cause. The explanation is in the status.
 func unavailable(device string, cause Cause) error {

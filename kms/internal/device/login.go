@@ -44,7 +44,7 @@ func (d *device) logIn(ctx context.Context, conn *connection) *failure {
 	// The grace period lets the node learn of a rejection even if it is sealed during the login.
 	patient, cancel := detach.WithGrace(ctx, exitGrace)
 	defer cancel()
-	defer closeWhenDone(patient, conn)()
+	defer context.AfterFunc(patient, func() { conn.fail(&failure{cause: causeSealed}) })()
 
 	hello, reason := conn.call(Request{Op: OpHello, Version: ProtocolVersion}, loginTimeout, func() {})
 	if reason != nil {

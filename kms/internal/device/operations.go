@@ -46,28 +46,64 @@ func Sign(s *Set, signing Signing) ([]byte, error) {
 		// Never log or return these bytes, because a faulty RSA signature can reveal the private key.
 		reason = failuref(WrongSignature, "its signature doesn't match the public key; "+
 			"check that the label hasn't been given to another key")
-		notify(d.probeNow) // a probe also makes the program look up its labels again
+	}
+	if reason == nil {
+		d.countSignature(request)
+		return response.Signature, nil
+	}
+
+	// A probe notices a lost connection or login, and makes the program look up its labels again.
+	if reason.cause != Unsupported && reason.cause != Throttled {
+		defer notify(d.probeNow)
 	}
 
 	switch {
-	case reason == nil:
-		d.countSignature(request.Key)
-		return response.Signature, nil
 	case reason.cause == causeSealed:
 		return nil, errs.Sealed
 	case signing.Trial:
+		d.countTrialFailure(reason)
 		return nil, d.adoptionError(request.Key, reason)
 	}
-
-	d.countFailure(request.Key, reason)
-	if reason.cause == Unsupported {
-		return nil, errs.Errorf(errs.KeyTypeUnsupported, "the device %q can't sign with %s and %s as requested; "+
-			"choose another hash_algorithm, signature_algorithm, or salt_length", d.Name, request.Scheme, request.Hash)
-	}
-	return nil, unavailable(d.Name, reason.cause)
+	return nil, d.signingError(request, reason, signing.Wait)
 }
 
-// Describe returns what the named device reports about the key with the given label.
+// signingError records a failed signature, and explains it to the caller.
+func (d *device) signingError(request Request, reason *failure, w Wait) error {
+	if reason.cause == Unsupported && request.Scheme != SchemeEd25519 && d.hasWorked(request) {
+		reason = failuref(KeyUnusable, "%s", reason.message) // someone has changed what the key may do
+	}
+	inDoubt := d.countFailure(request, reason)
+
+	switch {
+	case reason.cause == Throttled:
+		return busy(d.Name)
+	case reason.cause == Unsupported:
+		return d.optionsError(request)
+	case inDoubt && reason.cause == Failed && d.passesProbe(w): // some libraries have no clearer way to reject options
+		return d.optionsError(request)
+	}
+	return unavailable(d.Name, reason.cause)
+}
+
+func (d *device) passesProbe(w Wait) bool {
+	if d.acquireSlot(w) != nil {
+		return false
+	}
+	_, reason := d.perform(Request{Op: OpProbe})
+	return reason == nil
+}
+
+func (d *device) optionsError(request Request) error {
+	if request.Scheme == SchemeEd25519 {
+		return errs.Errorf(errs.KeyTypeUnsupported, "the device %q can't sign this message of %d bytes with Ed25519; "+
+			"some devices accept only short messages", d.Name, len(request.Digest))
+	}
+	return errs.Errorf(errs.KeyTypeUnsupported, "the device %q can't sign with %s and %s as requested; "+
+		"choose another hash_algorithm, signature_algorithm, or salt_length", d.Name, request.Scheme, request.Hash)
+}
+
+// Describe returns what the named device reports about the key with the given label. Before it reports a problem
+// with the key, it asks a fresh program.
 //
 // Errors: errs.BadRequest or errs.KeyRejected with the field device or device_key, errs.DeviceUnavailable, errs.Busy,
 // errs.ClientLeft, errs.Sealed.
@@ -85,11 +121,11 @@ func (s *Set) Describe(ctx context.Context, name, label string) (*Key, error) {
 		return nil, errs.Invalid("device_key", "must be a label that begins with %q, which is the key_prefix of "+
 			"the device %q", d.KeyPrefix, name)
 	}
-	if err := d.acquireSlot(Wait{Canceled: ctx.Done()}); err != nil {
+
+	response, reason, err := d.askAfresh(ctx, Request{Op: OpDescribe, Key: label})
+	if err != nil {
 		return nil, err
 	}
-
-	response, reason := d.perform(Request{Op: OpDescribe, Key: label})
 	if reason != nil {
 		return nil, d.adoptionError(label, reason)
 	}
@@ -111,41 +147,77 @@ func (d *device) adoptionError(label string, reason *failure) error {
 	switch reason.cause {
 	case causeSealed:
 		return errs.Sealed
+	case Throttled:
+		return busy(d.Name)
 	case KeyNotFound, KeyAmbiguous:
 		return errs.InField("device_key", errs.Errorf(errs.BadRequest, format, label, d.Name, reason.message))
-	case KeyUnusable, Unsupported, WrongSignature:
+	case KeyUnusable, Unsupported:
 		return errs.InField("device_key", errs.Errorf(errs.KeyRejected, format, label, d.Name, reason.message))
+	case WrongSignature:
+		err := errs.Errorf(errs.KeyRejected, format, label, d.Name, reason.message)
+		return marked{errs.InField("device_key", err), ErrWrongSignature}
 	}
-	return errs.Errorf(errs.DeviceUnavailable, "can't check the key %q, because the device %q failed (%s): %s",
+
+	err := errs.Errorf(errs.DeviceUnavailable, "can't check the key %q, because the device %q failed (%s): %s",
 		label, d.Name, reason.cause, reason.message)
+	if reason.unexplained() {
+		return marked{err, ErrFailed}
+	}
+	return err
 }
 
-// perform runs an operation on a key. The caller must have acquired a slot, which perform takes over.
+// ask performs an administrator's request, which doesn't affect the status. Errors: errs.Busy, errs.ClientLeft.
+func (d *device) ask(ctx context.Context, request Request) (*Response, *failure, error) {
+	if err := d.acquireSlot(Wait{Canceled: ctx.Done()}); err != nil {
+		return nil, nil, err
+	}
+	response, reason := d.perform(request)
+	return response, reason, nil
+}
+
+// askAfresh is like ask, but repeats a request that the program rejects with a fresh program.
+func (d *device) askAfresh(ctx context.Context, request Request) (*Response, *failure, error) {
+	response, reason, err := d.ask(ctx, request)
+	rejected := reason != nil && reason.from != nil && reason.cause != Throttled
+	if !rejected {
+		return response, reason, err
+	}
+
+	stale := d.refresh(ctx)
+	if stale == nil || stale.cause == causeSealed {
+		return d.ask(ctx, request)
+	}
+	reason.message += "; " + stale.message
+	return nil, reason, nil
+}
+
+// perform runs an operation. The caller must have acquired a slot, which perform takes over.
 func (d *device) perform(request Request) (*Response, *failure) {
-	conn, reason := d.connectionFor(request.Key)
+	conn, reason := d.connectionFor(request)
 	if reason != nil {
-		d.releaseSlot()
+		d.queue.release()
 		return nil, reason
 	}
+	defer conn.users.Done()
 
-	response, reason := conn.call(request, d.Timeout, d.releaseSlot)
-	if reason == nil {
+	response, reason := conn.call(request, d.Timeout, d.queue.release)
+	switch {
+	case reason == nil:
 		return response, nil
-	}
-
-	switch reason.cause {
-	case SessionLost, Unreachable:
+	case reason.cause == SessionLost:
 		conn.fail(reason)
-	case Failed, KeyNotFound: // some libraries have no clearer way to report a lost connection or login
-		notify(d.probeNow)
+	case response != nil:
+		reason.from = conn
 	}
 	return nil, reason
 }
 
-// connectionFor returns the connection through which a key may be used. Just after an unseal, it waits for the login.
-func (d *device) connectionFor(label string) (*connection, *failure) {
+// connectionFor returns the connection for a request, and adds one to its users. Just after an unseal, it waits for the
+// login.
+func (d *device) connectionFor(request Request) (*connection, *failure) {
 	// A key may have been adopted through another node, or restored from a backup.
-	if !strings.HasPrefix(label, d.KeyPrefix) {
+	namesKey := request.Op == OpSign || request.Op == OpDescribe
+	if namesKey && !strings.HasPrefix(request.Key, d.KeyPrefix) {
 		return nil, failuref(KeyUnusable, "its label doesn't begin with this node's key_prefix")
 	}
 
@@ -160,6 +232,7 @@ func (d *device) connectionFor(label string) (*connection, *failure) {
 	defer d.mu.Unlock()
 	switch d.status.State {
 	case Ready:
+		d.conn.users.Add(1)
 		return d.conn, nil
 	case Stopped:
 		return nil, &failure{cause: causeSealed}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -31,20 +30,24 @@ type device struct {
 	log  hclog.Logger
 	turn Turn
 
-	slots    chan struct{} // has an element for each operation in progress
-	waiting  atomic.Int64  // the number of requests that are waiting for a slot
-	probeNow chan struct{}
+	queue    queue
+	probeNow chan struct{} // also makes supervise check whether a replacement is due
 	retryNow chan struct{}
 
-	supervising chan struct{} // has an element while supervise runs, so that there is never a second program
-	rejected    string        // see rejectedLogin; only supervise uses it
+	supervising chan struct{} // has an element while supervise runs, so that it never runs twice
 
-	mu         sync.Mutex
-	conn       *connection     // nil unless the program has logged in
-	starting   context.Context // requests wait for the first login until this is done
-	endStart   context.CancelFunc
-	status     Status
-	keyFailure keyFailure
+	// Only supervise uses these fields.
+	rejected        string    // see rejectedLogin
+	awaitsSignal    bool      // the PIN was rejected, and only SIGHUP leads to another attempt
+	replaceFailedAt time.Time // when a second program last failed to start; zero once any program has started
+
+	mu            sync.Mutex
+	conn          *connection     // nil unless a program has logged in
+	starting      context.Context // requests wait for the first login until this is done
+	endStart      context.CancelFunc
+	status        Status
+	health        health
+	refreshWanted *refreshRequest // nil unless a request is waiting for the next start
 }
 
 // NewSet returns a set whose programs aren't running yet.
@@ -55,7 +58,8 @@ func NewSet(configs []Config, log hclog.Logger, turn Turn) *Set {
 			Config:      config,
 			log:         log.With("device", config.Name),
 			turn:        turn,
-			slots:       make(chan struct{}, config.MaxParallel),
+			queue:       queue{free: config.MaxParallel, lines: map[string][]ticket{}},
+			health:      newHealth(),
 			probeNow:    make(chan struct{}, 1),
 			retryNow:    make(chan struct{}, 1),
 			supervising: make(chan struct{}, 1),
@@ -109,7 +113,8 @@ func (s *Set) Stop() {
 	detach.Do(ctx, s.running.Wait)
 }
 
-// Retry makes each unavailable device try again without waiting for its backoff. The server calls it on SIGHUP.
+// Retry makes each unavailable device try again without waiting for its backoff, and repeats a replacement that has just
+// failed. The server calls it on SIGHUP.
 func (s *Set) Retry() {
 	for _, d := range s.devices {
 		notify(d.retryNow)

@@ -19,9 +19,6 @@ const (
 	Unavailable State = "unavailable"
 )
 
-// degradedFor is how long the status shows a key's failure, unless the key signs again.
-const degradedFor = 5 * time.Minute
-
 // Status describes a device on this node. The counters begin when the node starts.
 type Status struct {
 	Name      string
@@ -31,6 +28,7 @@ type Status struct {
 	Cause   Cause  // set if the state is Degraded or Unavailable
 	Message string // explains Cause
 	Since   time.Time
+	AllKeys bool // the state is Degraded, and no key seems to work, even with a fresh program
 
 	MaxParallel int
 	InFlight    int
@@ -40,13 +38,8 @@ type Status struct {
 	Restarts   uint64           // attempts to start the program after a failure
 	Overloads  uint64           // requests that didn't get a slot
 	Failures   map[Cause]uint64 // cause → number of failed signatures
-}
-
-// A keyFailure is the most recent failure to sign with a key.
-type keyFailure struct {
-	failure
-	key string
-	at  time.Time
+	Outages    uint64           // times that the device has become Unavailable
+	LastOutage Cause
 }
 
 // Status returns the status of each device, sorted by name. It doesn't contact the devices.
@@ -64,26 +57,33 @@ func (d *device) currentStatus() Status {
 
 	status := d.status
 	status.Failures = maps.Clone(status.Failures)
-	status.InFlight = len(d.slots)
-	status.Waiting = int(d.waiting.Load())
+	free, waiting := d.queue.counts()
+	status.InFlight = d.MaxParallel - free
+	status.Waiting = waiting
 	if status.State != Ready {
 		return status
 	}
 
-	select {
-	case <-d.conn.broken: // supervise is still waiting for the program to exit
+	if d.conn.isBroken() { // supervise is still waiting for the program to exit
 		status.enter(Unavailable, *d.conn.reason)
 		return status
-	default:
 	}
 
-	if last := d.keyFailure; time.Since(last.at) < degradedFor {
-		status.State = Degraded
-		status.Cause = last.cause
-		status.Message = fmt.Sprintf("it can't sign with the key %q: %s", last.key, last.message)
-		status.Since = last.at
+	if stall := d.health.stall; stall.lasting {
+		status.degrade(stall.key, stall.failure, stall.since)
+		status.Message += "; no key has signed since, and restarting the program didn't help"
+		status.AllKeys = stall.allKeys
+	} else if key, latest := d.health.latestFailure(time.Now()); latest != nil {
+		status.degrade(key, latest.failure, latest.since)
 	}
 	return status
+}
+
+func (s *Status) degrade(key string, reason failure, since time.Time) {
+	s.State = Degraded
+	s.Cause = reason.cause
+	s.Message = fmt.Sprintf("it can't sign with the key %q: %s", key, reason.message)
+	s.Since = since
 }
 
 func (s *Status) enter(state State, reason failure) {
@@ -117,15 +117,21 @@ func (d *device) markReady(ctx context.Context, conn *connection) {
 		return
 	}
 
-	d.log.Info("device ready")
+	if d.status.State == Ready {
+		d.log.Info("device program replaced")
+	} else {
+		d.log.Info("device ready")
+		d.health.forgetFailures()
+	}
+	conn.program.Messages() // what a library prints during a successful start doesn't explain a later failure
+
 	d.status.enter(Ready, failure{})
 	d.conn = conn
-	d.keyFailure = keyFailure{}
 	d.endStart()
 }
 
-// markUnavailable is the opposite of markReady. It logs a failure that repeats only once.
-func (d *device) markUnavailable(ctx context.Context, reason *failure, logFields ...any) {
+// markUnavailable is the opposite of markReady. It logs a failure that repeats only once. conn may be nil.
+func (d *device) markUnavailable(ctx context.Context, reason *failure, conn *connection) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if ctx.Err() != nil {
@@ -133,8 +139,12 @@ func (d *device) markUnavailable(ctx context.Context, reason *failure, logFields
 	}
 
 	if d.status.Cause != reason.cause || d.status.Message != reason.message {
-		d.log.With("cause", string(reason.cause), "reason", reason.message).Error("device unavailable", logFields...)
+		d.log.Error("device unavailable", reason.logFields(conn)...)
 	}
+	if d.status.State != Unavailable {
+		d.status.Outages++
+	}
+	d.status.LastOutage = reason.cause
 	d.status.enter(Unavailable, *reason)
 	d.conn = nil
 	d.endStart()
@@ -154,28 +164,53 @@ func (d *device) countOverload() {
 	d.status.Overloads++
 }
 
-func (d *device) countSignature(key string) {
+func (d *device) countStart() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.health.started(time.Now())
+}
+
+func (d *device) countSignature(request Request) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.status.Signatures++
-	if d.keyFailure.key == key {
-		d.keyFailure = keyFailure{}
+	d.health.signed(request, time.Now())
+}
+
+// countTrialFailure records the failure of a key that isn't adopted yet, which never shows in the status.
+func (d *device) countTrialFailure(reason *failure) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if reason.unexplained() {
+		d.health.failedInDoubt(time.Now())
 	}
 }
 
-func (d *device) countFailure(key string, reason *failure) {
+func (d *device) hasWorked(request Request) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.health.hasWorked(request)
+}
+
+// countFailure records a failed signature, and reports whether the device gave no reason, but the options could be
+// the reason. Callers choose the options, so such a failure must not make the device look unhealthy.
+func (d *device) countFailure(request Request, reason *failure) (inDoubt bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.status.Failures[reason.cause]++
 
-	// Callers choose the options, so an unsupported one must not make the device look unhealthy.
-	if reason.cause == Unsupported || d.status.State != Ready {
-		return
+	replaced := reason.from != nil && reason.from != d.conn
+	switch {
+	case d.status.State != Ready, replaced, reason.cause == Throttled, reason.cause == Unsupported:
+		return false
+	case reason.unexplained() && d.health.doubts(request):
+		d.health.failedInDoubt(time.Now())
+		return true
 	}
 
-	repeated := d.keyFailure.cause == reason.cause && time.Since(d.keyFailure.at) < degradedFor
-	if !repeated {
-		d.log.Error("device failed to sign", "key", key, "cause", string(reason.cause), "reason", reason.message)
+	isNew := d.health.failed(request.Key, reason, time.Now())
+	if isNew {
+		d.log.With("key", request.Key).Error("device failed to sign", reason.logFields(d.conn)...)
 	}
-	d.keyFailure = keyFailure{failure: *reason, key: key, at: time.Now()}
+	return false
 }

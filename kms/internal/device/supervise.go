@@ -14,6 +14,12 @@ const (
 	exitGrace = time.Second
 )
 
+// These causes never appear in a status.
+const (
+	causeSealed   Cause = "sealed"   // ends the calls that are in progress when the node is sealed
+	causeReplaced Cause = "replaced" // ends a program that no request is waiting for anymore
+)
+
 // supervise keeps the device's program running until ctx is done.
 func (d *device) supervise(ctx context.Context) {
 	select {
@@ -23,104 +29,147 @@ func (d *device) supervise(ctx context.Context) {
 		return
 	}
 
-	var retry <-chan time.Time
-	if d.rejectedLogin() == "" {
-		retry = time.After(0)
-	} else {
-		d.markUnavailable(ctx, pinRejected())
+	d.awaitsSignal = d.rejectedLogin() != ""
+	if d.awaitsSignal {
+		d.markUnavailable(ctx, pinRejected(), nil)
 	}
 
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+	for backoff := time.Duration(0); ; {
+		var retry <-chan time.Time
+		if !d.awaitsSignal {
+			retry = time.After(backoff)
+		}
+
 		select {
 		case <-retry:
 		case <-d.retryNow:
+			d.awaitsSignal = false
 		case <-ctx.Done():
 			return
 		}
 
-		cause, worked := d.runProgram(ctx)
-		if worked {
+		backoff = min(2*backoff, maxBackoff)
+		if worked := d.runUntilOutage(ctx); worked || backoff == 0 {
 			backoff = minBackoff
-		}
-
-		retry = time.After(backoff)
-		if cause == WrongPIN {
-			retry = nil // only SIGHUP leads to another attempt
 		}
 	}
 }
 
-// runProgram runs the program once, and returns after it has exited. It reports why the run ended, and whether the
+// runUntilOutage runs a program and its replacements, and returns after the last one has exited. It reports whether the
 // device had been working until then.
-func (d *device) runProgram(ctx context.Context) (cause Cause, worked bool) {
+func (d *device) runUntilOutage(ctx context.Context) (worked bool) {
 	d.countRestart()
-	program, err := d.launch()
-	if err != nil {
-		reason := failuref(StartFailed, "its program can't be started; see the server log")
-		d.markUnavailable(ctx, reason, "error", err)
-		return reason.cause, false
+	conn, reason := d.start(ctx)
+	if conn == nil {
+		d.markUnavailable(ctx, reason, nil)
+		return false
 	}
-	conn := newConnection(program, &d.Config)
 
-	reason := d.logIn(ctx, conn)
 	if reason == nil {
 		began := time.Now()
 		d.markReady(ctx, conn)
-		reason = d.watch(ctx, conn)
+		conn = d.watch(ctx, conn)
+		reason = conn.reason
 		worked = conn.signatures.Load() > 0 || time.Since(began) > maxBackoff
 	}
 	conn.fail(reason)
 
-	d.endProgram(ctx, program, reason)
-	return reason.cause, worked
+	if conn.end() && reason.cause == Crashed {
+		reason = failuref(Crashed, "%s", conn.program.Outcome())
+	}
+	if d.awaitsSignal {
+		reason = pinRejected() // the rejection may have come from a second program, and is what keeps the device down
+	}
+	d.markUnavailable(ctx, reason, conn)
+	d.takeRefreshRequest()(reason)
+	<-conn.program.Exited()
+	return worked
 }
 
-// watch probes the device until the connection breaks or ctx is done, and returns the reason.
-func (d *device) watch(ctx context.Context, conn *connection) *failure {
-	defer closeWhenDone(ctx, conn)()
+// start launches a program, and has it log in. The connection is nil if there is no program to end.
+func (d *device) start(ctx context.Context) (*connection, *failure) {
+	defer d.countStart()
+	if d.awaitsSignal {
+		return nil, pinRejected()
+	}
 
+	program, err := d.launch()
+	if err != nil {
+		reason := failuref(StartFailed, "its program can't be started; see the server log")
+		reason.err = err
+		return nil, reason
+	}
+
+	conn := newConnection(program, &d.Config)
+	reason := d.logIn(ctx, conn)
+	d.awaitsSignal = reason != nil && reason.cause == WrongPIN
+	if reason == nil {
+		d.replaceFailedAt = time.Time{}
+		go closeWhenDone(ctx, conn)
+	}
+	return conn, reason
+}
+
+// watch probes the device, and replaces its program when that is due. It returns the last connection once that has
+// broken.
+func (d *device) watch(ctx context.Context, conn *connection) *connection {
 	for {
+		forced := d.awaitReplacement(conn)
+		if ctx.Err() != nil {
+			conn.fail(&failure{cause: causeSealed})
+		}
+		if conn.isBroken() {
+			return conn
+		}
+		conn = d.replace(ctx, conn, forced)
+	}
+}
+
+// awaitReplacement probes the device until the connection breaks or a replacement is due. It reports whether an
+// operator has asked for the replacement.
+func (d *device) awaitReplacement(conn *connection) (forced bool) {
+	for {
+		wait := probeInterval
+		if due := d.replacementTime(); !due.IsZero() {
+			wait = min(wait, time.Until(due))
+		}
+		if wait <= 0 {
+			return false
+		}
+
 		select {
 		case <-conn.broken:
-			return conn.reason
-		case <-time.After(probeInterval):
+			return false
+		case <-time.After(wait):
 		case <-d.probeNow:
+		case <-d.retryNow:
+			// SIGHUP also rotates logs, so it counts only after an error message has asked for it.
+			if d.awaitsSignal || time.Since(d.replaceFailedAt) < keyPatience {
+				forced = !d.awaitsSignal
+				d.awaitsSignal = false
+				return forced
+			}
 		}
-
-		// A probe needs no slot. If it times out, the connection decides whether the device is hung or only slow.
-		finished := make(chan struct{})
-		_, reason := conn.call(Request{Op: OpProbe}, d.Timeout, func() { close(finished) })
-		<-finished
-		if reason != nil && reason.cause != Timeout {
-			return reason
-		}
+		d.probe(conn)
 	}
 }
 
-// endProgram reports the failure of a program whose connection is closed, and waits until the program has exited.
-func (d *device) endProgram(ctx context.Context, program Program, reason *failure) {
-	if reason.cause == Timeout {
-		program.Kill()
+// probe breaks the connection if the device fails a probe. A probe needs no slot. If it times out, the connection
+// decides whether the device is hung or only slow.
+func (d *device) probe(conn *connection) {
+	finished := make(chan struct{})
+	_, reason := conn.call(Request{Op: OpProbe}, d.Timeout, func() { close(finished) })
+	<-finished
+	if reason != nil && reason.cause != Timeout && reason.cause != Throttled {
+		conn.fail(reason)
 	}
+}
 
+// closeWhenDone waits until ctx is done or the connection has broken, and then makes sure that it is closed.
+func closeWhenDone(ctx context.Context, conn *connection) {
 	select {
-	case <-program.Exited():
-		summary, stderr := program.Outcome()
-		if reason.cause == Crashed {
-			d.markUnavailable(ctx, failuref(Crashed, "%s", summary), "stderr", stderr)
-			return
-		}
-	case <-time.After(exitGrace):
-		program.Kill()
+	case <-ctx.Done():
+		conn.fail(&failure{cause: causeSealed})
+	case <-conn.broken:
 	}
-
-	d.markUnavailable(ctx, reason)
-	<-program.Exited()
-}
-
-// causeSealed ends the calls that are in progress when the node is sealed. It never appears in a status.
-const causeSealed Cause = "sealed"
-
-func closeWhenDone(ctx context.Context, conn *connection) (stop func() bool) {
-	return context.AfterFunc(ctx, func() { conn.fail(&failure{cause: causeSealed}) })
 }

@@ -59,7 +59,7 @@ func (u *Use) signInDevice(v *keystate.KeyVersion, o Options, input []byte) ([]b
 	if u.request != nil {
 		job := u.request.CPU()
 		job.Release() // a batch's CPU slot must be free for software keys while the device works
-		signing.Wait = device.Wait{Canceled: job.Canceled, Patient: job.MaxWait == 0}
+		signing.Wait = device.Wait{Caller: job.Caller.Group, Canceled: job.Canceled, Patient: job.MaxWait == 0}
 	}
 
 	signature, err := device.Sign(u.k.devices, signing)

@@ -32,7 +32,9 @@ func (p *program) Kill() { _ = p.socket.Close() }
 
 func (p *program) Exited() <-chan struct{} { return p.exited }
 
-func (p *program) Outcome() (summary, stderr string) { return "its program was killed by a signal", "" }
+func (p *program) Outcome() string { return "its program was killed by a signal" }
+
+func (p *program) Messages() string { return "" }
 
 func (p *program) serve() {
 	defer close(p.exited)
