@@ -3,7 +3,6 @@ package main
 import (
 	"os"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -17,11 +16,13 @@ const maxSessions = 64 + 1
 type device struct {
 	options
 
-	setup  sync.RWMutex // write-locked while load and logIn set the fields below
-	module *pkcs11.Ctx
-	pin    string // empty once it has been tried
-	slot   uint
-	idle   chan pkcs11.SessionHandle // nil until the login has succeeded
+	setup     sync.RWMutex // write-locked while load and logIn set the fields below
+	module    *pkcs11.Ctx
+	pin       string // empty once it has been tried
+	tried     bool   // whether logIn has run
+	slot      uint
+	usesLogin bool                      // false for a token without a PIN
+	idle      chan pkcs11.SessionHandle // nil until the login has succeeded
 
 	keys sync.Map // label → privateKey, because a search can take as long as a signature
 
@@ -45,18 +46,24 @@ func (d *device) load() (revision string, err error) {
 	return revision, err
 }
 
-// logIn tries the PIN, unless a wrong one would lock the token.
-func (d *device) logIn() (err error) {
+// logIn tries the PIN, unless the token needs none, or a wrong one would lock it.
+func (d *device) logIn() error {
 	d.setup.Lock()
 	defer d.setup.Unlock()
 
-	pin := d.pin
-	d.pin = ""
-	if d.module == nil || pin == "" {
+	if d.module == nil || d.tried {
 		return protocolError.errorf("its program didn't expect a login")
 	}
+	pin := d.pin
+	d.pin = ""
+	d.tried = true
 
-	d.slot, err = findToken(d.module, d.token)
+	found, err := findToken(d.module, d.token)
+	if err != nil {
+		return err
+	}
+	d.slot = found.slot
+	d.usesLogin, err = found.needsLogin(pin)
 	if err != nil {
 		return err
 	}
@@ -65,34 +72,23 @@ func (d *device) logIn() (err error) {
 		return err
 	}
 
-	err = d.module.Login(handle, pkcs11.CKU_USER, pin)
-	switch {
-	case err == nil, codeOf(err) == pkcs11.CKR_USER_ALREADY_LOGGED_IN:
-		d.idle = make(chan pkcs11.SessionHandle, maxSessions)
-		d.idle <- handle
-		return nil
-	case !d.mayHaveCounted(err):
-		return unreachable.errorf("can't log in to the token (%w)", err)
-	case strings.Trim(pin, ` "'`) != pin:
-		return wrongPIN.errorf("the spaces or quotes around the PIN in its file count as part of the PIN (%w)", err)
+	if d.usesLogin {
+		if err := (session{module: d.module, handle: handle}).logIn(pin); err != nil {
+			return explainLogin(err, pin, found.Flags, d.tokenFlags())
+		}
 	}
-	return wrongPIN.errorf("the login failed (%w)", err)
+	d.idle = make(chan pkcs11.SessionHandle, maxSessions)
+	d.idle <- handle
+	return nil
 }
 
-// mayHaveCounted reports whether a failed login may have used up one of the token's PIN attempts.
-func (d *device) mayHaveCounted(loginErr error) bool {
-	code := codeOf(loginErr)
-	switch code {
-	case pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE, pkcs11.CKR_PIN_EXPIRED,
-		pkcs11.CKR_PIN_LOCKED:
-		return true
-	}
-	if code >= pkcs11.CKR_VENDOR_DEFINED {
-		return true
-	}
-
+// tokenFlags returns the token's current flags, or 0 if it doesn't respond.
+func (d *device) tokenFlags() uint {
 	info, err := d.module.GetTokenInfo(d.slot)
-	return err == nil && info.Flags&pkcs11.CKF_USER_PIN_COUNT_LOW != 0
+	if err != nil {
+		return 0
+	}
+	return info.Flags
 }
 
 // withSession calls use with a session that no other operation is using. All sessions share the one login.
@@ -130,7 +126,8 @@ func (d *device) probe(s session) error {
 	if err != nil {
 		return err
 	}
-	if info.State == pkcs11.CKS_RO_PUBLIC_SESSION || info.State == pkcs11.CKS_RW_PUBLIC_SESSION {
+	loggedOut := info.State == pkcs11.CKS_RO_PUBLIC_SESSION || info.State == pkcs11.CKS_RW_PUBLIC_SESSION
+	if d.usesLogin && loggedOut {
 		return sessionLost.errorf("the token has ended the login")
 	}
 

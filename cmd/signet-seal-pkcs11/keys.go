@@ -3,33 +3,46 @@ package main
 import (
 	"bytes"
 	"cmp"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rsa"
-	"crypto/x509"
-	"encoding/asn1"
-	"math/big"
+	"slices"
 
 	"github.com/miekg/pkcs11"
 )
 
-// A privateKey is an ECDSA or RSA key in the token.
+// The identifiers for EdDSA, which PKCS #11 3.0 added.
+const (
+	ckkEdwards = 0x40
+	ckmEdDSA   = 0x1057
+)
+
+// maxMatches is how many objects with one label or ID are compared.
+const maxMatches = 8
+
+// A privateKey is an ECDSA, RSA, or EdDSA key in the token.
 type privateKey struct {
 	handle pkcs11.ObjectHandle
-	isRSA  bool
+	kind   uint // CKA_KEY_TYPE
 }
 
-// find returns up to two objects of a class whose attribute has the given value.
+// find returns up to maxMatches objects of a class whose attribute has the given value.
 func (s session) find(class, attribute uint, value any) ([]pkcs11.ObjectHandle, error) {
-	err := s.module.FindObjectsInit(s.handle, []*pkcs11.Attribute{
-		pkcs11.NewAttribute(pkcs11.CKA_CLASS, class),
-		pkcs11.NewAttribute(attribute, value),
-	})
-	if err != nil {
+	return s.search(maxMatches, pkcs11.NewAttribute(pkcs11.CKA_CLASS, class), pkcs11.NewAttribute(attribute, value))
+}
+
+// search returns up to limit objects that have the attributes.
+func (s session) search(limit int, template ...*pkcs11.Attribute) (found []pkcs11.ObjectHandle, err error) {
+	if err := s.module.FindObjectsInit(s.handle, template); err != nil {
 		return nil, err
 	}
 
-	found, _, err := s.module.FindObjects(s.handle, 2)
+	for len(found) < limit { // a token may return fewer objects than it has
+		var batch []pkcs11.ObjectHandle
+		batch, _, err = s.module.FindObjects(s.handle, limit-len(found))
+		if err != nil || len(batch) == 0 {
+			break
+		}
+		found = append(found, batch...)
+	}
+
 	finalErr := s.module.FindObjectsFinal(s.handle)
 	return found, cmp.Or(err, finalErr)
 }
@@ -63,6 +76,9 @@ func (d *device) lookUp(s session, label string) (privateKey, error) {
 	d.keys.Delete(label)
 
 	found, err := s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_LABEL, label)
+	if err == nil && len(found) == 0 {
+		found, err = s.findByCertificate(label)
+	}
 	switch {
 	case err != nil:
 		return privateKey{}, err
@@ -73,19 +89,57 @@ func (d *device) lookUp(s session, label string) (privateKey, error) {
 	}
 
 	a, err := s.read(found[0], pkcs11.CKA_KEY_TYPE, pkcs11.CKA_ALWAYS_AUTHENTICATE)
-	key := privateKey{handle: found[0], isRSA: a.is(pkcs11.CKA_KEY_TYPE, pkcs11.CKK_RSA)}
+	kinds := []uint{pkcs11.CKK_EC, pkcs11.CKK_RSA, ckkEdwards}
+	at := slices.IndexFunc(kinds, func(kind uint) bool { return a.is(pkcs11.CKA_KEY_TYPE, kind) })
 	switch {
 	case err != nil:
 		return privateKey{}, err
-	case !key.isRSA && !a.is(pkcs11.CKA_KEY_TYPE, pkcs11.CKK_EC):
-		return privateKey{}, keyUnusable.errorf("it is neither an ECDSA key nor an RSA key")
+	case at < 0:
+		return privateKey{}, keyUnusable.errorf("it isn't an ECDSA, RSA, or Ed25519 key")
 	case a.is(pkcs11.CKA_ALWAYS_AUTHENTICATE, true): // signing would fail as if the session had been lost
 		return privateKey{}, keyUnusable.errorf("it requires the PIN for each signature (CKA_ALWAYS_AUTHENTICATE)")
 	}
 
+	key := privateKey{handle: found[0], kind: kinds[at]}
 	d.hadKeys.Store(true)
 	d.keys.Store(label, key)
 	return key, nil
+}
+
+// findByCertificate returns the private keys that share their ID with a certificate that has the label, which is how
+// Java's keytool names a key. It omits a key with a label of its own, because a certificate could otherwise bring any
+// key under the device's key_prefix.
+func (s session) findByCertificate(label string) ([]pkcs11.ObjectHandle, error) {
+	certificates, err := s.find(pkcs11.CKO_CERTIFICATE, pkcs11.CKA_LABEL, label)
+	if err != nil {
+		return nil, err
+	}
+
+	var found []pkcs11.ObjectHandle
+	for _, certificate := range certificates {
+		a, err := s.read(certificate, pkcs11.CKA_ID)
+		if err != nil {
+			return nil, err
+		}
+		if a[pkcs11.CKA_ID] == nil {
+			continue
+		}
+
+		keys, err := s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_ID, a[pkcs11.CKA_ID])
+		if err != nil {
+			return nil, err
+		}
+		for _, key := range keys {
+			own, err := s.read(key, pkcs11.CKA_LABEL)
+			if err != nil {
+				return nil, err
+			}
+			if own[pkcs11.CKA_LABEL] == nil && !slices.Contains(found, key) {
+				found = append(found, key)
+			}
+		}
+	}
+	return found, nil
 }
 
 func (d *device) describe(s session, label string) (*description, error) {
@@ -115,86 +169,4 @@ func (d *device) describe(s session, label string) (*description, error) {
 		Model:            token.Model,
 		Serial:           token.SerialNumber,
 	}, nil
-}
-
-// publicKey returns a key's SubjectPublicKeyInfo. Nothing in a token ties a public object to a private one, so the
-// server tests the pair with a signature.
-func (s session) publicKey(key privateKey, label string) ([]byte, error) {
-	parts := []uint{pkcs11.CKA_EC_PARAMS, pkcs11.CKA_EC_POINT}
-	encode := encodeECDSA
-	if key.isRSA {
-		parts = []uint{pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT}
-		encode = encodeRSA
-	}
-
-	a, err := s.read(key.handle, parts...)
-	if err == nil && len(a) == len(parts) { // an RSA key usually has its public half
-		return encode(a)
-	}
-
-	object, err := s.findPublic(key, label)
-	if err != nil {
-		return nil, err
-	}
-	a, err = s.read(object, parts...)
-	if err != nil {
-		return nil, err
-	}
-	return encode(a)
-}
-
-// findPublic returns the one public key with the private key's label, or else the one with its ID.
-func (s session) findPublic(key privateKey, label string) (pkcs11.ObjectHandle, error) {
-	a, err := s.read(key.handle, pkcs11.CKA_ID)
-	if err != nil {
-		return 0, err
-	}
-
-	found, err := s.find(pkcs11.CKO_PUBLIC_KEY, pkcs11.CKA_LABEL, label)
-	if err == nil && len(found) == 0 && a[pkcs11.CKA_ID] != nil {
-		found, err = s.find(pkcs11.CKO_PUBLIC_KEY, pkcs11.CKA_ID, a[pkcs11.CKA_ID])
-	}
-
-	switch {
-	case err != nil:
-		return 0, err
-	case len(found) == 0:
-		return 0, keyUnusable.errorf("its public key is missing; store that in the token under the same label")
-	case len(found) > 1:
-		return 0, keyAmbiguous.errorf("several public keys match it; give its label to only one of them")
-	}
-	return found[0], nil
-}
-
-func encodeRSA(a attributes) ([]byte, error) {
-	modulus := new(big.Int).SetBytes(a[pkcs11.CKA_MODULUS])
-	exponent := new(big.Int).SetBytes(a[pkcs11.CKA_PUBLIC_EXPONENT])
-	if exponent.BitLen() > 31 {
-		return nil, keyUnusable.errorf("its RSA public exponent must be 65537")
-	}
-	return x509.MarshalPKIXPublicKey(&rsa.PublicKey{N: modulus, E: int(exponent.Int64())})
-}
-
-func encodeECDSA(a attributes) ([]byte, error) {
-	curves := map[string]elliptic.Curve{ // RFC 5480, section 2.1.1.1
-		"1.2.840.10045.3.1.7": elliptic.P256(),
-		"1.3.132.0.34":        elliptic.P384(),
-		"1.3.132.0.35":        elliptic.P521(),
-	}
-	var name asn1.ObjectIdentifier
-	_, err := asn1.Unmarshal(a[pkcs11.CKA_EC_PARAMS], &name)
-	curve := curves[name.String()]
-	if err != nil || curve == nil {
-		return nil, keyUnusable.errorf("its curve must be the named curve P-256, P-384, or P-521")
-	}
-
-	// The standard wraps the point in an OCTET STRING, but some tokens don't.
-	var unwrapped []byte
-	_, _ = asn1.Unmarshal(a[pkcs11.CKA_EC_POINT], &unwrapped)
-	for _, point := range [][]byte{unwrapped, a[pkcs11.CKA_EC_POINT]} {
-		if key, err := ecdsa.ParseUncompressedPublicKey(curve, point); err == nil {
-			return x509.MarshalPKIXPublicKey(key)
-		}
-	}
-	return nil, keyUnusable.errorf("its public key isn't an uncompressed point on its curve")
 }

@@ -1,6 +1,6 @@
 // Signet-seal-pkcs11 wraps and unwraps Signet's root key with an AES key in a PKCS #11 token. The
 // server runs it as the commands of a seal "exec"; see docs/auto-unseal.md. As the command of a device,
-// it signs with the token's ECDSA and RSA keys; see serve.go and kms/internal/device/DESIGN.md.
+// it signs with the token's private keys; see serve.go and kms/internal/device/DESIGN.md.
 //
 // It is a module of its own, and needs cgo to load the token's library. Its tests with real servers
 // are in test/e2e/deployment.
@@ -21,13 +21,14 @@ const usage = `usage: signet-seal-pkcs11 wrap|unwrap --module FILE --token LABEL
 wrap and unwrap encrypt or decrypt stdin with AES-GCM in a PKCS #11 token, and write the
 result to stdout. Use them as the commands of an "exec" seal to auto-unseal Signet.
 
-serve signs with the token's ECDSA and RSA keys. Use it as the command of a "device" block
-in the server's configuration. The server starts it, so you don't run it yourself.
+serve signs with the token's ECDSA, RSA, and Ed25519 keys. Use it as the command of a
+"device" block in the server's configuration. The server starts it, so you don't run it.
 
   --module FILE     the absolute path of the token's PKCS #11 library
-  --token LABEL     the label of the token
+  --token LABEL     the label of the token, or its serial number
   --key LABEL       the label of an AES key that is allowed to encrypt and decrypt
-  --pin-file FILE   a file with the user's PIN, which must not be readable by other users
+  --pin-file FILE   a file with the user's PIN, which must not be readable by other users;
+                    for a token without a PIN, use an empty file
 
 Exit codes: 0 success, 64 incorrect usage, 65 input rejected, 66 key not found,
 69 token unavailable, 77 access denied, 1 any other error.

@@ -18,6 +18,8 @@ type request struct {
 	Hash   string `json:"hash"`
 	Salt   uint   `json:"salt"`
 	Digest []byte `json:"digest"`
+	Prefix string `json:"prefix"`
+	After  string `json:"after"`
 }
 
 type response struct {
@@ -28,6 +30,8 @@ type response struct {
 	Credential string       `json:"credential,omitempty"`
 	Key        *description `json:"key,omitempty"`
 	Signature  []byte       `json:"signature,omitempty"`
+	Labels     []string     `json:"labels,omitempty"`
+	More       bool         `json:"more,omitempty"`
 }
 
 type description struct {

@@ -85,6 +85,12 @@ func (d *device) respond(q request) response {
 			r.Key, err = d.describe(s, q.Key)
 			return err
 		})
+	case "list":
+		err = d.withSession(func(s session) error {
+			labels, err := s.labels()
+			r.Labels, r.More = pageOf(labels, q.Prefix, q.After)
+			return err
+		})
 	case "sign":
 		err = d.withSession(func(s session) (err error) {
 			r.Signature, err = d.sign(s, q)

@@ -34,6 +34,14 @@ var hashAlgorithms = map[string]hashAlgorithm{
 	"sha3-512": {10, pkcs11.CKM_SHA3_512, mgf1SHA3512},
 }
 
+// keyKinds maps each scheme to the kind of key that it needs.
+var keyKinds = map[string]uint{
+	"ecdsa":    pkcs11.CKK_EC,
+	"pss":      pkcs11.CKK_RSA,
+	"pkcs1v15": pkcs11.CKK_RSA,
+	"ed25519":  ckkEdwards,
+}
+
 func (d *device) sign(s session, q request) ([]byte, error) {
 	if cached, ok := d.keys.Load(q.Key); ok {
 		signature, err := s.signWith(cached.(privateKey), q)
@@ -51,20 +59,19 @@ func (d *device) sign(s session, q request) ([]byte, error) {
 }
 
 func (s session) signWith(key privateKey, q request) ([]byte, error) {
-	needsRSA := q.Scheme != "ecdsa"
-	if key.isRSA != needsRSA {
-		return nil, keyUnusable.errorf("the label now belongs to a key of another type")
-	}
 	mechanism, input, err := mechanismFor(q)
 	if err != nil {
 		return nil, err
+	}
+	if key.kind != keyKinds[q.Scheme] {
+		return nil, keyUnusable.errorf("the label now belongs to a key of another type")
 	}
 
 	if err := s.module.SignInit(s.handle, []*pkcs11.Mechanism{mechanism}, key.handle); err != nil {
 		return nil, err
 	}
 	signature, err := s.module.Sign(s.handle, input)
-	if err != nil || key.isRSA {
+	if err != nil || key.kind != pkcs11.CKK_EC {
 		return signature, err
 	}
 
@@ -75,6 +82,10 @@ func (s session) signWith(key privateKey, q request) ([]byte, error) {
 
 // mechanismFor returns the mechanism that signs the request's digest, and its input.
 func mechanismFor(q request) (*pkcs11.Mechanism, []byte, error) {
+	if q.Scheme == "ed25519" { // the digest is the whole message
+		return pkcs11.NewMechanism(ckmEdDSA, nil), q.Digest, nil
+	}
+
 	hash, known := hashAlgorithms[q.Hash]
 	if !known {
 		return nil, nil, unsupported.errorf("its program doesn't know the hash %q", q.Hash)

@@ -23,16 +23,22 @@ func withKey(library, token, key, pin string, use func(session) error) error {
 	}
 	defer module.Destroy()
 	defer module.Finalize() // also ends the session and the login
-	slot, err := findToken(module, token)
+	found, err := findToken(module, token)
+	if err != nil {
+		return err
+	}
+	needsLogin, err := found.needsLogin(pin)
 	if err != nil {
 		return err
 	}
 	s := session{module: module}
-	if s.handle, err = openSession(module, slot); err != nil {
+	if s.handle, err = openSession(module, found.slot); err != nil {
 		return err
 	}
-	if err := module.Login(s.handle, pkcs11.CKU_USER, pin); err != nil && !errors.Is(err, pkcs11.Error(pkcs11.CKR_USER_ALREADY_LOGGED_IN)) {
-		return explain(err)
+	if needsLogin {
+		if err := s.logIn(pin); err != nil {
+			return explain(err)
+		}
 	}
 	if s.key, err = s.findKey(key); err != nil {
 		return err
@@ -69,39 +75,6 @@ func openSession(module *pkcs11.Ctx, slot uint) (pkcs11.SessionHandle, error) {
 		return 0, fail(exitUnavailable, "can't open a session with the token\n%w", readOnlyErr)
 	}
 	return handle, nil
-}
-
-// findToken returns the slot of the one token with that label. Slot numbers change between starts.
-func findToken(module *pkcs11.Ctx, label string) (slot uint, err error) {
-	slots, err := module.GetSlotList(true)
-	if err != nil {
-		return 0, fail(exitUnavailable, "can't list the library's tokens\n%w", err)
-	}
-	var found []pkcs11.TokenInfo
-	for _, s := range slots {
-		if info, err := module.GetTokenInfo(s); err == nil && info.Label == label {
-			slot, found = s, append(found, info)
-		}
-	}
-	switch len(found) {
-	case 0:
-		return 0, fail(exitUnavailable, "no token has this label, or this user may not use it")
-	case 1:
-		return slot, checkAttempts(found[0].Flags)
-	}
-	return 0, fail(exitUsage, "several tokens have this label")
-}
-
-// checkAttempts refuses the login that could lock a token. The server repeats a failed unwrap, so a
-// wrong PIN would use up all attempts within seconds.
-func checkAttempts(flags uint) error {
-	switch {
-	case flags&pkcs11.CKF_USER_PIN_LOCKED != 0:
-		return fail(exitDenied, "the PIN is locked; the token's security officer can reset it")
-	case flags&pkcs11.CKF_USER_PIN_FINAL_TRY != 0:
-		return fail(exitDenied, "one more wrong PIN would lock the token; correct the PIN file, and log in once with the token's own tool")
-	}
-	return nil
 }
 
 func (s session) findKey(label string) (pkcs11.ObjectHandle, error) {

@@ -1,0 +1,31 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestPagesOfLabels(t *testing.T) {
+	t.Parallel()
+	var want []string
+	for i := range 20 {
+		want = append(want, fmt.Sprintf("a-%02d%s", i, strings.Repeat("<", 200))) // JSON needs six bytes for each
+	}
+	labels := append([]string{"b", "", "a-\xff", "a-" + strings.Repeat("x", maxLabel), want[3]}, want...)
+
+	var got []string
+	for after, more := "", true; more; after = got[len(got)-1] {
+		var page []string
+		page, more = pageOf(slices.Clone(labels), "a-", after)
+		if text, _ := json.Marshal(page); len(text) > maxPageBytes+1 {
+			t.Errorf("a page has %d bytes", len(text))
+		}
+		got = append(got, page...)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got the labels %.4q, want %.4q", got, want)
+	}
+}
