@@ -27,6 +27,7 @@ type device struct {
 	keys sync.Map // label → privateKey, because a search can take as long as a signature
 
 	hadKeys atomic.Bool // whether the token has shown this process a signing key
+	random  randomCheck
 }
 
 // load reads the PIN and loads the library. It returns a value that changes whenever the PIN file is saved.
@@ -72,11 +73,14 @@ func (d *device) logIn() error {
 		return err
 	}
 
+	s := session{module: d.module, handle: handle}
 	if d.usesLogin {
-		if err := (session{module: d.module, handle: handle}).logIn(pin); err != nil {
+		if err := hidingPIN(pin, func() error { return s.logIn(pin) }); err != nil {
 			return explainLogin(err, pin, found.Flags, d.tokenFlags())
 		}
 	}
+
+	d.random.learn(s)
 	d.idle = make(chan pkcs11.SessionHandle, maxSessions)
 	d.idle <- handle
 	return nil
@@ -116,33 +120,6 @@ func (d *device) takeSession() pkcs11.SessionHandle {
 		return <-d.idle // the token allows fewer sessions than max_parallel
 	}
 	return handle
-}
-
-// probe checks the login, and forgets the labels in case one has moved to another key.
-func (d *device) probe(s session) error {
-	d.keys.Clear()
-
-	info, err := s.module.GetSessionInfo(s.handle)
-	if err != nil {
-		return err
-	}
-	loggedOut := info.State == pkcs11.CKS_RO_PUBLIC_SESSION || info.State == pkcs11.CKS_RW_PUBLIC_SESSION
-	if d.usesLogin && loggedOut {
-		return sessionLost.errorf("the token has ended the login")
-	}
-
-	// A library can report a session's state from memory, but a search normally reaches the token.
-	found, err := s.find(pkcs11.CKO_PRIVATE_KEY, pkcs11.CKA_SIGN, true)
-	switch {
-	case err != nil:
-		return err
-	case len(found) > 0:
-		d.hadKeys.Store(true)
-	case d.hadKeys.Load():
-		// Once SoftHSM has failed to read its directory, it shows an empty token until it is loaded again.
-		return sessionLost.errorf("the token no longer shows any signing keys")
-	}
-	return nil
 }
 
 // close ends the sessions, of which a token may have only a few.

@@ -92,8 +92,10 @@ func classify(err error) causeError {
 		return sessionLost.errorf("the session with the token is no longer valid (%w)", err)
 	case pkcs11.CKR_DEVICE_ERROR, pkcs11.CKR_DEVICE_REMOVED, pkcs11.CKR_TOKEN_NOT_PRESENT, pkcs11.CKR_SLOT_ID_INVALID:
 		return unreachable.errorf("the token is not responding (%w)", err)
-	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_KEY_TYPE_INCONSISTENT, pkcs11.CKR_KEY_SIZE_RANGE:
+	case pkcs11.CKR_KEY_TYPE_INCONSISTENT, pkcs11.CKR_KEY_SIZE_RANGE:
 		return keyUnusable.errorf("the token doesn't allow this key to sign (%w)", err)
+	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_FUNCTION_REJECTED: // as for a key that allows one padding
+		return unsupported.errorf("the token doesn't allow this kind of signature with this key (%w)", err)
 	case pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID, pkcs11.CKR_ARGUMENTS_BAD,
 		pkcs11.CKR_DATA_LEN_RANGE:
 		return unsupported.errorf("the token doesn't offer this kind of signature with this key (%w)", err)

@@ -163,7 +163,7 @@ func (c *connection) call(request Request, timeout time.Duration, finished func(
 		late := failuref(Timeout, "it didn't respond within %s", timeout)
 		go func() {
 			defer finished()
-			if c.hangs(reply, progress) {
+			if c.hangs(request.Op, reply, progress) {
 				c.fail(late)
 			}
 		}()
@@ -173,10 +173,11 @@ func (c *connection) call(request Request, timeout time.Duration, finished func(
 
 // hangs decides whether an overdue call is hung or only slow. A device that works on one call at a time can have
 // MaxParallel others ahead of this one, so the call gets that many more timeouts, as long as each brings a signature.
-func (c *connection) hangs(reply <-chan *Response, progress uint64) bool {
+// A list needs no such sign of life, because it can take long by itself.
+func (c *connection) hangs(op string, reply <-chan *Response, progress uint64) bool {
 	for range c.config.MaxParallel {
 		latest := c.signatures.Load()
-		if latest == progress {
+		if latest == progress && op != OpList {
 			return true
 		}
 		progress = latest
