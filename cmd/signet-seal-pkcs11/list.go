@@ -1,19 +1,9 @@
 package main
 
-import (
-	"encoding/json"
-	"slices"
-	"strings"
-	"unicode/utf8"
+import "github.com/miekg/pkcs11"
 
-	"github.com/miekg/pkcs11"
-)
-
-const (
-	maxListed    = 2000    // private keys or certificates; reading each label may take a round trip
-	maxLabel     = 256     // bytes; the server rejects longer labels
-	maxPageBytes = 8 << 10 // of JSON
-)
+// maxListed limits the private keys or certificates in a list, because reading each label may take a round trip.
+const maxListed = 2000
 
 // labels returns the labels that lookUp knows: those of the private keys, and those of the certificates whose private
 // keys have none.
@@ -70,26 +60,4 @@ func (s session) findAll(class uint) ([]pkcs11.ObjectHandle, error) {
 			"list them with the vendor's tool", maxListed)
 	}
 	return found, err
-}
-
-// pageOf returns the first labels that have the prefix and sort after the given one, and whether more follow.
-func pageOf(labels []string, prefix, after string) (page []string, more bool) {
-	slices.Sort(labels)
-
-	size := 0
-	for _, label := range slices.Compact(labels) {
-		wanted := label > after && strings.HasPrefix(label, prefix)
-		valid := len(label) <= maxLabel && utf8.ValidString(label)
-		if !wanted || !valid {
-			continue
-		}
-
-		quoted, _ := json.Marshal(label) // a string always has an encoding
-		size += len(quoted) + len(",")
-		if size > maxPageBytes {
-			return page, true
-		}
-		page = append(page, label)
-	}
-	return page, false
 }

@@ -5,60 +5,31 @@ import (
 	"fmt"
 
 	"github.com/miekg/pkcs11"
+
+	"github.com/signet-kms/signet/cmd/internal/deviceserver"
 )
 
-// kms/internal/device/protocol.go documents these messages, and failure.go beside it documents the causes.
-const protocolVersion = 1
-
-type request struct {
-	ID     uint64 `json:"id"`
-	Op     string `json:"op"`
-	Key    string `json:"key"`
-	Scheme string `json:"scheme"`
-	Hash   string `json:"hash"`
-	Salt   uint   `json:"salt"`
-	Digest []byte `json:"digest"`
-	Prefix string `json:"prefix"`
-	After  string `json:"after"`
-}
-
-type response struct {
-	ID         uint64       `json:"id"`
-	Error      cause        `json:"error,omitempty"`
-	Message    string       `json:"message,omitempty"`
-	Version    int          `json:"version,omitempty"`
-	Credential string       `json:"credential,omitempty"`
-	Key        *description `json:"key,omitempty"`
-	Signature  []byte       `json:"signature,omitempty"`
-	Labels     []string     `json:"labels,omitempty"`
-	More       bool         `json:"more,omitempty"`
-}
-
-type description struct {
-	Public           []byte `json:"public"`
-	Local            bool   `json:"local"`
-	AlwaysSensitive  bool   `json:"always_sensitive"`
-	NeverExtractable bool   `json:"never_extractable"`
-	Manufacturer     string `json:"manufacturer"`
-	Model            string `json:"model"`
-	Serial           string `json:"serial"`
-}
+type (
+	request     = deviceserver.Request
+	response    = deviceserver.Response
+	description = deviceserver.Key
+)
 
 // A cause tells the server how to react to an error.
-type cause string
+type cause deviceserver.Cause
 
 const (
-	startFailed   cause = "start_failed"
-	protocolError cause = "protocol_error"
-	unreachable   cause = "unreachable"
-	sessionLost   cause = "session_lost"
-	wrongPIN      cause = "wrong_pin"
-	pinLocked     cause = "pin_locked"
-	keyNotFound   cause = "key_not_found"
-	keyAmbiguous  cause = "key_ambiguous"
-	keyUnusable   cause = "key_unusable"
-	unsupported   cause = "unsupported"
-	failed        cause = "failed"
+	startFailed   = cause(deviceserver.StartFailed)
+	protocolError = cause(deviceserver.ProtocolError)
+	unreachable   = cause(deviceserver.Unreachable)
+	sessionLost   = cause(deviceserver.SessionLost)
+	wrongPIN      = cause(deviceserver.WrongPIN)
+	pinLocked     = cause(deviceserver.PINLocked)
+	keyNotFound   = cause(deviceserver.KeyNotFound)
+	keyAmbiguous  = cause(deviceserver.KeyAmbiguous)
+	keyUnusable   = cause(deviceserver.KeyUnusable)
+	unsupported   = cause(deviceserver.Unsupported)
+	failed        = cause(deviceserver.Failed)
 )
 
 type causeError struct {

@@ -39,8 +39,10 @@ func build(t *testing.T, name, cgo string) string {
 	root, err := daemon.ModuleRoot()
 	must(t, err)
 	source, dir := filepath.Join(root, "cmd", name), t.TempDir()
-	_, err = os.ReadDir(source) // the test cache then notices changed files
-	must(t, err)
+	for _, input := range []string{source, filepath.Join(root, "cmd/internal/deviceserver")} {
+		_, err = os.ReadDir(input) // the test cache then notices changed files
+		must(t, err)
+	}
 	cmd := exec.Command("go", "build", "-C", source, "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", dir, ".")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED="+cgo, "GOWORK=off")
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -39,7 +39,7 @@ func Build(t testing.TB) Programs {
 	must(t, err)
 	goSource := filepath.Join(root, "cmd/signet-seal-pkcs11")
 	cSource := filepath.Join(root, "test/harness/softhsm/testdata")
-	for _, source := range []string{goSource, cSource} {
+	for _, source := range []string{goSource, filepath.Join(root, "cmd/internal/deviceserver"), cSource} {
 		_, err := os.ReadDir(source) // the test cache then notices changed files
 		must(t, err)
 	}

@@ -1,4 +1,4 @@
-package main
+package deviceserver
 
 import (
 	"encoding/json"
@@ -18,12 +18,12 @@ func TestPagesOfLabels(t *testing.T) {
 
 	var got []string
 	for after, more := "", true; more; after = got[len(got)-1] {
-		var page []string
-		page, more = pageOf(slices.Clone(labels), "a-", after)
-		if text, _ := json.Marshal(page); len(text) > maxPageBytes+1 {
+		page := Page(Request{Prefix: "a-", After: after}, labels)
+		more = page.More
+		if text, _ := json.Marshal(page.Labels); len(text) > maxPageBytes+1 {
 			t.Errorf("a page has %d bytes", len(text))
 		}
-		got = append(got, page...)
+		got = append(got, page.Labels...)
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got the labels %.4q, want %.4q", got, want)
