@@ -6,6 +6,7 @@ require (
 	github.com/aws/aws-sdk-go-v2 v1.47.3
 	github.com/aws/aws-sdk-go-v2/service/kms v1.61.4
 	github.com/aws/smithy-go v1.28.5
+	github.com/signet-kms/signet/cmd/internal/deviceserver v0.0.0
 	gocloud.dev v0.51.0
 	google.golang.org/grpc v1.84.0
 )
@@ -71,3 +72,5 @@ require (
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20261019180522-ce908d29299b // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )
+
+replace github.com/signet-kms/signet/cmd/internal/deviceserver => ../internal/deviceserver

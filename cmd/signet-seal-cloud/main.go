@@ -1,5 +1,6 @@
 // Signet-seal-cloud wraps and unwraps Signet's root key with a key of AWS KMS, Google Cloud KMS or
 // Azure Key Vault. The server runs it as the commands of a seal "exec"; see docs/auto-unseal.md.
+// As the command of a device, it signs with keys in AWS KMS; see serve.go and docs/aws-kms-keys.md.
 //
 // It is a module of its own, so that the server depends on no cloud SDK. Its tests with real
 // servers are in test/e2e/deployment.
@@ -15,16 +16,20 @@ import (
 )
 
 const usage = `usage: signet-seal-cloud wrap|unwrap KEY
+       signet-seal-cloud serve awskms://?region=REGION
 
-Encrypts or decrypts stdin with a key in a cloud KMS, and writes the result to stdout.
-Use it as the command of an "exec" seal to auto-unseal Signet. KEY is one of:
+wrap and unwrap encrypt or decrypt stdin with a key in a cloud KMS, and write the result to
+stdout. Use them as the commands of an "exec" seal to auto-unseal Signet. KEY is one of:
 
   arn:aws:kms:REGION:ACCOUNT:key/ID
   awskms://alias/NAME?region=REGION
   projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/NAME
   https://VAULT.vault.azure.net/keys/NAME/VERSION
 
-It finds credentials in the same places as the cloud provider's own tools: environment
+serve signs with ECDSA and RSA keys in AWS KMS. Use it as the command of a "device" block
+in the server's configuration. The server starts it, so you don't run it yourself.
+
+All commands find credentials in the same places as the cloud provider's own tools: environment
 variables, configuration files, or the identity of the machine or Pod.
 
 Exit codes: 0 success, 64 incorrect usage, 65 input rejected, 66 key not found,
@@ -68,6 +73,12 @@ func run(args []string, stdin io.Reader, stdout io.Writer) error {
 	if len(args) > 0 && (args[len(args)-1] == "--help" || args[len(args)-1] == "-h") {
 		_, err := io.WriteString(stdout, usage)
 		return err
+	}
+	if len(args) > 0 && args[0] == "serve" {
+		if len(args) != 2 {
+			return fail(exitUsage, "serve needs one argument, awskms://?region=REGION; see --help")
+		}
+		return serve(args[1])
 	}
 	if len(args) != 2 || args[0] != "wrap" && args[0] != "unwrap" {
 		return fail(exitUsage, "expected wrap or unwrap, followed by the key; see --help")

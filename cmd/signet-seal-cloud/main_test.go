@@ -69,6 +69,8 @@ func TestRefusedCalls(t *testing.T) {
 	}{
 		{"", "x", exitUsage},
 		{"wrap", "x", exitUsage},
+		{"serve", "", exitUsage},
+		{"serve awskms://?unknown=1 extra", "", exitUsage},
 		{"encrypt " + awsKey, "x", exitUsage},
 		{"wrap " + awsKey, "", exitRejected},
 		{"unwrap " + awsKey, strings.Repeat("x", maxInput+1), exitRejected},
