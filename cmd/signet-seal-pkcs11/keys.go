@@ -88,7 +88,7 @@ func (d *device) lookUp(s session, label string) (privateKey, error) {
 		return privateKey{}, keyAmbiguous.errorf("several private keys have this label; give each its own label")
 	}
 
-	a, err := s.read(found[0], pkcs11.CKA_KEY_TYPE, pkcs11.CKA_ALWAYS_AUTHENTICATE)
+	a, err := s.read(found[0], pkcs11.CKA_KEY_TYPE, pkcs11.CKA_SIGN, pkcs11.CKA_ALWAYS_AUTHENTICATE)
 	kinds := []uint{pkcs11.CKK_EC, pkcs11.CKK_RSA, ckkEdwards}
 	at := slices.IndexFunc(kinds, func(kind uint) bool { return a.is(pkcs11.CKA_KEY_TYPE, kind) })
 	switch {
@@ -96,6 +96,8 @@ func (d *device) lookUp(s session, label string) (privateKey, error) {
 		return privateKey{}, err
 	case at < 0:
 		return privateKey{}, keyUnusable.errorf("it isn't an ECDSA, RSA, or Ed25519 key")
+	case a.is(pkcs11.CKA_SIGN, false):
+		return privateKey{}, keyUnusable.errorf("it isn't allowed to sign (CKA_SIGN)")
 	case a.is(pkcs11.CKA_ALWAYS_AUTHENTICATE, true): // signing would fail as if the session had been lost
 		return privateKey{}, keyUnusable.errorf("it requires the PIN for each signature (CKA_ALWAYS_AUTHENTICATE)")
 	}

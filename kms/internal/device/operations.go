@@ -127,6 +127,9 @@ func (s *Set) Describe(ctx context.Context, name, label string) (*Key, error) {
 		return nil, err
 	}
 	if reason != nil {
+		if reason.cause == KeyNotFound {
+			reason.message += d.labelsHint(ctx)
+		}
 		return nil, d.adoptionError(label, reason)
 	}
 

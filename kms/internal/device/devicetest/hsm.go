@@ -3,6 +3,7 @@ package devicetest
 import (
 	"crypto"
 	"crypto/ecdsa"
+	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
@@ -44,7 +45,8 @@ type HSM struct {
 
 type key struct {
 	crypto.Signer
-	generated bool
+	generated    bool
+	scheme, hash string // if set, the only ones that the key allows
 }
 
 // New returns an HSM without keys.
@@ -64,7 +66,7 @@ func (h *HSM) Config() device.Config {
 	}
 }
 
-// Generate creates an ECDSA or RSA key that the HSM reports as never extractable.
+// Generate creates an ECDSA, RSA, or Ed25519 key that the HSM reports as never extractable.
 func (h *HSM) Generate(label string, keyType keystate.KeyType) crypto.Signer {
 	h.t.Helper()
 	bits := map[keystate.KeyType]int{keystate.RSA2048: 2048, keystate.RSA3072: 3072, keystate.RSA4096: 4096}
@@ -76,9 +78,12 @@ func (h *HSM) Generate(label string, keyType keystate.KeyType) crypto.Signer {
 
 	var signer crypto.Signer
 	var err error
-	if keyType.ECDSA() {
+	switch {
+	case keyType.ECDSA():
 		signer, err = ecdsa.GenerateKey(curves[keyType], rand.Reader)
-	} else {
+	case keyType == keystate.Ed25519:
+		_, signer, err = ed25519.GenerateKey(rand.Reader)
+	default:
 		signer, err = rsa.GenerateKey(rand.Reader, bits[keyType])
 	}
 	if err != nil {
@@ -92,6 +97,16 @@ func (h *HSM) Generate(label string, keyType keystate.KeyType) crypto.Signer {
 // Put stores an existing key, which the HSM reports as extractable.
 func (h *HSM) Put(label string, signer crypto.Signer) {
 	h.locked(func() { h.keys[label] = key{Signer: signer} })
+}
+
+// Restrict lets a key sign only with one scheme and hash.
+func (h *HSM) Restrict(label, scheme, hash string) {
+	h.locked(func() {
+		k := h.keys[label]
+		k.scheme = scheme
+		k.hash = hash
+		h.keys[label] = k
+	})
 }
 
 // Delete removes a key.

@@ -6,8 +6,11 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/json"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/signet-kms/signet/kms/internal/device"
 )
@@ -78,12 +81,25 @@ func (p *program) respond(request device.Request) device.Response {
 		return device.Response{Error: device.WrongPIN, Message: "the PIN is wrong"}
 	case request.Op == device.OpLogin, request.Op == device.OpProbe:
 		return device.Response{}
+	case request.Op == device.OpList:
+		return h.list(request)
 	case !found:
 		return device.Response{Error: device.KeyNotFound, Message: "no private key has this label"}
 	case request.Op == device.OpDescribe:
 		return describe(k)
 	}
 	return p.sign(k, request, fault)
+}
+
+func (h *HSM) list(request device.Request) device.Response {
+	const pageSize = 60
+
+	var labels []string
+	h.locked(func() { labels = slices.Sorted(maps.Keys(h.keys)) })
+	labels = slices.DeleteFunc(labels, func(label string) bool {
+		return label <= request.After || !strings.HasPrefix(label, request.Prefix)
+	})
+	return device.Response{Labels: labels[:min(len(labels), pageSize)], More: len(labels) > pageSize}
 }
 
 func describe(k key) device.Response {
@@ -117,6 +133,7 @@ func (p *program) sign(k key, request device.Request, fault Fault) device.Respon
 	}
 
 	hashes := map[string]crypto.Hash{
+		"":         0, // for Ed25519
 		"sha2-224": crypto.SHA224,
 		"sha2-256": crypto.SHA256,
 		"sha2-384": crypto.SHA384,
@@ -125,6 +142,10 @@ func (p *program) sign(k key, request device.Request, fault Fault) device.Respon
 	hash, supported := hashes[request.Hash]
 	if !supported {
 		return device.Response{Error: device.Unsupported, Message: "the token doesn't support this hash"}
+	}
+
+	if k.scheme != "" && (k.scheme != request.Scheme || k.hash != request.Hash) {
+		return device.Response{Error: device.Unsupported, Message: "the key doesn't allow this kind of signature"}
 	}
 
 	var options crypto.SignerOpts = hash
