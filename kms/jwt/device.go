@@ -3,14 +3,13 @@ package jwt
 import (
 	"cmp"
 	"context"
-	"strings"
+	"errors"
+	"fmt"
 	"time"
 
-	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -44,42 +43,25 @@ func (s *Service) adoptVersion(
 	ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, spec keySpec, from *wire.IssuerImport,
 ) (*keystate.KeyVersion, error) {
 	namesDevice := from.Device.Value != "" // if not, AdoptVersion has the better error
-	supported := spec.typ.ECDSA() || spec.typ.RSA()
-	if namesDevice && !supported {
-		return nil, errs.InField("alg", errs.Errorf(errs.KeyTypeUnsupported,
-			"a key in a device can't sign with %s; set 'alg' to an ES, RS, or PS algorithm, such as ES256", spec.alg))
+	if namesDevice && !spec.typ.FitsDevice() {
+		return nil, errs.InField("alg", errs.Errorf(errs.KeyTypeUnsupported, "a key in a device can't sign with %s; "+
+			"set 'alg' to EdDSA, or to an ES, RS, or PS algorithm, such as ES256", spec.alg))
 	}
 
 	typ := spec.typ
 	if spec.typeOmitted {
 		typ = ""
 	}
-	pss := strings.HasPrefix(string(spec.alg), "PS")
 
-	v, err := s.transit.AdoptVersion(ctx, c, a, at, typ, pss, from)
-	if errs.Field(err) != "" {
+	v, err := s.transit.AdoptVersion(ctx, c, a, at, typ, spec.alg, from)
+	if errors.Is(err, errs.KeyRejected) && errs.Field(err) == "device_key" && spec.typ.RSA() {
+		err = fmt.Errorf("%w; 'alg' is %s, and must match any padding or hash to which the key is restricted",
+			err, spec.alg)
+	}
+	if field := errs.Field(err); field != "" && field != "alg" {
 		return nil, errs.InField("import", err)
 	}
-	if err != nil {
-		return nil, err
-	}
-
-	if keyring.CheckAlg(v.Type, spec.alg) != nil {
-		return nil, errs.InField("alg", errs.Errorf(errs.KeyRejected, "the key in the device has the type %s, "+
-			"which can't sign with %s; set 'alg' to match the key, for example with --alg %s",
-			v.Type, spec.alg, algFor(v.Type)))
-	}
-	return v, nil
-}
-
-// algFor returns an algorithm that a key of the given type can sign with.
-func algFor(typ keystate.KeyType) jose.Alg {
-	for _, alg := range []jose.Alg{jose.ES256, jose.ES384, jose.ES512} {
-		if keyring.CheckAlg(typ, alg) == nil {
-			return alg
-		}
-	}
-	return jose.RS256
+	return v, err
 }
 
 // readopts reports whether v takes the place of a device version that st lost in disaster recovery.

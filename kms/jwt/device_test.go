@@ -111,6 +111,7 @@ func TestDeviceIssuerSigns(t *testing.T) {
 	for alg, typ := range map[string]keystate.KeyType{
 		"ES256": keystate.ECDSAP256,
 		"ES512": keystate.ECDSAP521,
+		"EdDSA": keystate.Ed25519,
 		"RS256": keystate.RSA2048,
 		"PS256": keystate.RSA3072, // the size comes from the device
 	} {
@@ -129,6 +130,35 @@ func TestDeviceIssuerSigns(t *testing.T) {
 			n.want("reason", reason(n.Node, "acme", token), "")
 		})
 	}
+}
+
+func TestRestrictedKeyMustMatchTheAlg(t *testing.T) {
+	n := newDeviceNode(t)
+	n.hsm.Generate("signet-1", keystate.RSA2048)
+	n.hsm.Restrict("signet-1", "pss", "sha2-384")
+
+	for _, alg := range []string{"RS384", "PS256"} {
+		_, err := n.write(acmeURL, firstKey, `{"alg":"`+alg+`"}`)
+		n.wantError(err, errs.KeyRejected, "import.device_key")
+	}
+
+	n.create(firstKey, `{"alg":"PS384","outbound":true}`)
+	n.MustIssue("acme", "ann")
+	selfSign := wire.IssuerVersionRequest{SelfSign: &wire.SelfSignedCertificate{}}
+	_, err := n.JWT.WriteVersion(t.Context(), n.call("jwt/issuers/acme/versions/1"), "acme", "1", selfSign)
+	n.Succeeds(err)
+}
+
+func TestTokenTooLongForAnEd25519DeviceKey(t *testing.T) {
+	n := newDeviceNode(t)
+	n.hsm.Generate("signet-1", keystate.Ed25519)
+	n.create(firstKey, `{"alg":"EdDSA"}`)
+	n.Profile("acme", "long", `{"max_token_bytes":30000,"claims":{"forced":{"a":"`+strings.Repeat("x", 13000)+`"}}}`)
+
+	requests := []jwt.SignRequest{kmstest.Subject("a")}
+	_, err := n.JWT.Sign(n.call("jwt/sign/acme/long"), "acme", "long", requests, nil, false)
+	n.wantError(err, errs.BadRequest, "")
+	n.want("names the limit", strings.Contains(err.Error(), "at most 16384"), true)
 }
 
 func TestDeviceIssuerBatch(t *testing.T) {
@@ -170,7 +200,7 @@ func TestRejectedIssuerAdoptions(t *testing.T) {
 		{`{"import":{"kid":"a b"}}`, errs.BadRequest, "import.kid"},
 		{`{"import":{"token_ttl":"900000h"}}`, errs.BadRequest, ""},
 		{`{"alg":"HS256"}`, errs.KeyTypeUnsupported, "alg"},
-		{`{"alg":"EdDSA"}`, errs.KeyTypeUnsupported, "alg"},
+		{`{"alg":"EdDSA"}`, errs.KeyRejected, "alg"},
 		{`{"alg":"ES384"}`, errs.KeyRejected, "alg"},
 		{`{"alg":"RS256"}`, errs.KeyRejected, "alg"},
 		{`{"issuer":"acme.example"}`, errs.BadRequest, "issuer"},

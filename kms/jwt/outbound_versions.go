@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
@@ -185,7 +186,7 @@ func (s *Service) WriteVersion(ctx context.Context, c *node.Call, name, number s
 		chain := req.Certificate.Value
 		if req.SelfSign != nil {
 			a.Note("self_signed", "true")
-			chain, err = s.selfSign(c, a, v, req.SelfSign)
+			chain, err = s.selfSign(c, a, v, i.algOf(v), req.SelfSign)
 		}
 		if err == nil && chain != "" {
 			cmd.Certificates, err = transit.ChainFor(c, a, v, chain)
@@ -226,7 +227,9 @@ const (
 
 // selfSign returns a certificate for v in PEM. The caller chooses only its name and lifetime, and the signed bytes are
 // DER that begins with a byte sequence that no JWS signing input has, so this is no way to sign a token.
-func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersion, r *wire.SelfSignedCertificate) (string, error) {
+func (s *Service) selfSign(
+	c *node.Call, a *gate.Admission, v *keystate.KeyVersion, alg jose.Alg, r *wire.SelfSignedCertificate,
+) (string, error) {
 	name, ttl := r.CommonName.Value, cmp.Or(r.TTL, settings.Defaults[wire.SelfSignedCertificate]().TTL).Value
 	if name == "" {
 		name = v.Name[:min(len(v.Name), maxCommonName)]
@@ -256,8 +259,22 @@ func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersi
 		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-certificateBackdate), NotAfter: now.Add(ttl),
 		KeyUsage: x509.KeyUsageDigitalSignature, BasicConstraintsValid: true,
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, &certificateSigner{use, v, public})
+	signer := &certificateSigner{use, v, public}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, public, signer)
+	if errors.Is(err, errs.KeyTypeUnsupported) && rsaCertificateAlgs[alg] != 0 { // a device may allow only alg
+		template.SignatureAlgorithm = rsaCertificateAlgs[alg]
+		der, err = x509.CreateCertificate(rand.Reader, template, template, public, signer)
+	}
 	return transit.ChainPEM([][]byte{der}), err
+}
+
+// rsaCertificateAlgs has the algorithms whose signatures differ from those of crypto/x509's default for their key.
+var rsaCertificateAlgs = map[jose.Alg]x509.SignatureAlgorithm{
+	jose.RS384: x509.SHA384WithRSA,
+	jose.RS512: x509.SHA512WithRSA,
+	jose.PS256: x509.SHA256WithRSAPSS,
+	jose.PS384: x509.SHA384WithRSAPSS,
+	jose.PS512: x509.SHA512WithRSAPSS,
 }
 
 // certificateSigner is a crypto.MessageSigner for crypto/x509, whose private key stays in the keyring.
@@ -271,7 +288,9 @@ func (s *certificateSigner) Public() crypto.PublicKey { return s.public }
 
 func (s *certificateSigner) SignMessage(_ io.Reader, message []byte, opts crypto.SignerOpts) ([]byte, error) {
 	hash := map[crypto.Hash]keyring.Hash{crypto.SHA384: keyring.SHA384, crypto.SHA512: keyring.SHA512}[opts.HashFunc()] // otherwise the default
-	return s.use.Sign(s.version, keyring.Options{Hash: hash, PKCS1v15: s.version.Type.RSA()}, message)
+	_, pss := opts.(*rsa.PSSOptions)
+	o := keyring.Options{Hash: hash, PKCS1v15: s.version.Type.RSA() && !pss, Salt: keyring.SaltHash}
+	return s.use.Sign(s.version, o, message)
 }
 
 func (*certificateSigner) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {

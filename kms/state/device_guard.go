@@ -13,6 +13,9 @@ import (
 func (tx *txn) guardDevices(c Command) error {
 	switch c := c.(type) {
 	case *keystate.CreateKey:
+		if c.Key.Derived && c.Version.Device != nil {
+			return stateerr.ErrBadDeviceVersion
+		}
 		return tx.guardNewVersion(&c.Version, c.Key.AutoRotate)
 	case *issuerstate.CreateIssuer:
 		return tx.guardNewVersion(&c.Version, c.Issuer.Period)
@@ -50,7 +53,9 @@ func (tx *txn) guardNewVersion(v *keystate.KeyVersion, period int64) error {
 		return tx.guardSoftwareVersion(v)
 	}
 
-	supported := v.Type.ECDSA() || v.Type.RSA()
+	k := tx.next.Key(v.Mount, v.Name)
+	derived := k != nil && k.Derived
+	supported := v.Type.FitsDevice() && !derived
 	complete := v.Imported && len(v.Public) != 0 && len(v.Sealed) != 0
 	switch {
 	case !supported || !complete:

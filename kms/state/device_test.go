@@ -180,11 +180,33 @@ func TestDeviceKeyIsClaimedOnlyByASuccessfulCommand(t *testing.T) {
 	}
 }
 
+func TestEd25519DeviceVersions(t *testing.T) {
+	t.Parallel()
+	v := inDevice("k", 1, "a")
+	v.Type = keystate.Ed25519
+	for _, c := range []Command{keyFrom(v), issuerFrom(v), rotateKeyTo(v), rotateIssuerTo(v)} {
+		if level := LevelOf(c); level != 13 {
+			t.Errorf("%T needs level %d, want 13", c, level)
+		}
+	}
+
+	m := raised(t)
+	derived := keyFrom(v)
+	derived.Key.Derived = true
+	m.refused(derived, stateerr.ErrBadDeviceVersion)
+
+	derived.Version = inSoftware("k", 1, "b")
+	derived.Version.Type = keystate.Ed25519
+	m.ok(derived)
+	v.Number = 2
+	m.refused(rotateKeyTo(v), stateerr.ErrBadDeviceVersion)
+}
+
 func TestDeviceVersionsThatAreMalformed(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	for _, change := range []func(*keystate.KeyVersion){
-		func(v *keystate.KeyVersion) { v.Type = keystate.Ed25519 },
+		func(v *keystate.KeyVersion) { v.Type = keystate.MLDSA44 },
 		func(v *keystate.KeyVersion) { v.Imported = false },
 		func(v *keystate.KeyVersion) { v.Public = nil },
 		func(v *keystate.KeyVersion) { v.Sealed = nil },

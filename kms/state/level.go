@@ -28,7 +28,7 @@ import (
 //	11 0.6.0: see stored.Release06Level
 //	12 0.7.0: see stored.Release07Level
 //	13 0.8.0: replicated time can run ahead of the wall clock, and disaster recovery can reset it; a public
-//	   JWKS for transit keys; destroyed versions can be marked as compromised
+//	   JWKS for transit keys; destroyed versions can be marked as compromised; Ed25519 keys in a device
 const Level uint64 = 13
 
 // CallerLevel is the feature level that introduced Numbered.Caller.

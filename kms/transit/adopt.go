@@ -134,7 +134,7 @@ func (d *adoption) createCommand(ctx context.Context, a *gate.Admission, mount s
 	}
 
 	at := VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}
-	d.version, err = d.service.AdoptVersion(ctx, c, a, at, typ, false, d.source)
+	d.version, err = d.service.AdoptVersion(ctx, c, a, at, typ, "", d.source)
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (d *adoption) rotateCommand(ctx context.Context, a *gate.Admission) (state.
 	d.key = k
 
 	at := VersionID{Mount: k.Mount, Name: k.Name, Number: k.Latest + 1}
-	d.version, err = d.service.AdoptVersion(ctx, c, a, at, k.Type, false, d.source)
+	d.version, err = d.service.AdoptVersion(ctx, c, a, at, k.Type, "", d.source)
 	if err != nil {
 		return nil, err
 	}
@@ -233,6 +233,9 @@ func checkDeviceRotation(c *node.Call, k *keystate.Key, req *wire.KeyImportVersi
 	switch {
 	case req.Version.Set:
 		return errs.Invalid("version", "can't be used with 'device', because an adoption adds a version")
+	case k.Derived:
+		return errs.Errorf(errs.KeyTypeUnsupported, "the key %s is derived, so it can't move to a device, "+
+			"where a key can only sign; adopt the device key under a new name", k.Name)
 	case k.AutoRotate != 0: // clearing it silently could break a rotation policy that someone relies on
 		return errs.Errorf(errs.BadRequest, "the key %s rotates automatically, which isn't possible in a device; "+
 			"first run 'signet key config %s%s --auto-rotate-period 0'", k.Name, k.Name, mountFlag(c, k))

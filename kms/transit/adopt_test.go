@@ -125,7 +125,8 @@ func TestAdoptionRejectsInvalidRequests(t *testing.T) {
 		{`{"auto_rotate_period":"24h"}`, errs.BadRequest, "auto_rotate_period"},
 		{`{"derived":true}`, errs.BadRequest, "derived"},
 		{`{"exportable":true}`, errs.ExportRefused, "exportable"},
-		{`{"type":"ed25519"}`, errs.KeyTypeUnsupported, ""},
+		{`{"type":"aes256-gcm96"}`, errs.KeyTypeUnsupported, ""},
+		{`{"type":"ed25519"}`, errs.KeyRejected, "device_key"},
 		{`{"type":"ecdsa-p384"}`, errs.KeyRejected, "device_key"},
 	} {
 		req := firstKey("signet-1")
@@ -137,11 +138,11 @@ func TestAdoptionRejectsInvalidRequests(t *testing.T) {
 	}
 
 	n.Key("k", "ecdsa-p256")
-	n.Key("ed", "ed25519")
+	n.Key("aes", "aes256-gcm96")
 	n.Issuer("issuer", "ES256", `{"audience":["a"]}`)
 	n.wantError(n.importKey("k", firstKey("signet-1")), errs.BadRequest, "already exists")
 	wantError(t, "a missing key", n.importVersion("missing", nextKey("signet-1")), errs.KeyNotFound)
-	wantError(t, "an Ed25519 key", n.importVersion("ed", nextKey("signet-1")), errs.KeyTypeUnsupported)
+	wantError(t, "an AES key", n.importVersion("aes", nextKey("signet-1")), errs.KeyTypeUnsupported)
 	wantError(t, "an issuer's key", n.importVersion("issuer", nextKey("signet-1")), errs.KeyBound)
 
 	for field, body := range map[string]string{"version": `{"version":1}`, "public_key": `{"public_key":"x"}`} {
@@ -276,13 +277,15 @@ func TestPublicOnlyVersionUnderARuleBlocksAdoptionOnceDestroyed(t *testing.T) {
 
 func TestOnlyKeysThatFitADeviceAskForANextKID(t *testing.T) {
 	n := newVaultRoad(t)
-	n.Key("k", "ed25519")
+	_, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/k"), n.ref("k"),
+		wire.KeyCreateRequest{Type: wire.KeyMLDSA, ParameterSet: wire.StringOf("44")})
+	n.Succeeds(err)
 	addApprovalRule(n.Node)
 	n.Grant(`path "transit/*" { capabilities = ["update"] }`)
 
 	req := wire.ApprovalRequest{NextKID: wire.StringOf(strings.Repeat("A", 43))}
-	_, err := ask(n.Node, loginAs(n.Node, "admin"), req)
-	n.wantError(err, errs.BadRequest, "ed25519")
+	_, err = ask(n.Node, loginAs(n.Node, "admin"), req)
+	n.wantError(err, errs.BadRequest, "ml-dsa")
 }
 
 func TestLostDeviceKeysAreAdoptedAgain(t *testing.T) {

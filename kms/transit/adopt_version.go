@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -27,8 +28,8 @@ func Adopts(i *wire.IssuerImport) bool {
 	return i.Device.Value != "" || i.DeviceKey.Value != "" || i.DryRun.Value
 }
 
-// AdoptVersion returns the device key that i names as an uncommitted key version. An empty typ accepts any ECDSA or
-// RSA key. With pss, an RSA key must be able to sign with that padding.
+// AdoptVersion returns the device key that i names as an uncommitted key version. An empty typ accepts any type
+// that fits a device. An issuer's key must be able to sign with alg, which is empty for a transit key.
 //
 // If the key lost this device key in disaster recovery, the result has the lost version's number and kid instead of
 // the requested ones.
@@ -36,7 +37,7 @@ func Adopts(i *wire.IssuerImport) bool {
 // Errors: errs.BadRequest, errs.PermissionDenied, errs.ClusterLevel, errs.KeyTypeUnsupported, errs.KeyRejected,
 // errs.DeviceUnavailable, errs.Busy.
 func (s *Service) AdoptVersion(
-	ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, pss bool,
+	ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, alg jose.Alg,
 	i *wire.IssuerImport,
 ) (*keystate.KeyVersion, error) {
 	if err := cmp.Or(checkNamesDevice(i), checkAdoptionFields(i, typ)); err != nil {
@@ -61,8 +62,16 @@ func (s *Service) AdoptVersion(
 		Key:    i.DeviceKey.Value,
 		Type:   typ,
 		KID:    i.KID.Value,
-		PSS:    pss,
-		Check:  func(key *keyring.Adopted) error { return acceptDeviceKey(c, a, at, key) },
+		Alg:    alg,
+		Check: func(key *keyring.Adopted) error {
+			if err := checkFitsAlg(key.Type, alg); err != nil {
+				return err
+			}
+			if err := s.replica.AwaitFeatureLevel(ctx, adoptedVersion(at, key).MinLevel()); err != nil {
+				return errs.InField("device_key", err)
+			}
+			return acceptDeviceKey(c, a, at, key)
+		},
 	})
 	if err != nil {
 		return nil, err
@@ -75,6 +84,7 @@ func (s *Service) AdoptVersion(
 		c.Warn("the device reports that this key is or was extractable, so a copy may exist outside the device; " +
 			"if that matters, generate a key in the device that is sensitive and not extractable")
 	}
+	warnOfDeviceLimits(c, key, alg)
 
 	v := adoptedVersion(at, key)
 	s.peerDevices.warnIfMissing(ctx, c, v)
@@ -87,7 +97,7 @@ const maxDeviceKey = 256
 func checkAdoptionFields(i *wire.IssuerImport, typ keystate.KeyType) error {
 	device := i.Device.Value
 	label := i.DeviceKey.Value
-	supported := typ == "" || typ.ECDSA() || typ.RSA()
+	supported := typ == "" || typ.FitsDevice()
 
 	switch {
 	case !mountpath.ValidName(device) || gate.LooksSecret(device):
@@ -101,7 +111,7 @@ func checkAdoptionFields(i *wire.IssuerImport, typ keystate.KeyType) error {
 		return errs.Invalid("ciphertext", "can't be combined with 'device'; send only one of them")
 	case !supported:
 		return errs.Errorf(errs.KeyTypeUnsupported, "a key of type %s can't be in a device; "+
-			"use an ECDSA or RSA key", typ)
+			"use an ECDSA, RSA, or Ed25519 key", typ)
 	}
 	return checkTokenTTL(i)
 }

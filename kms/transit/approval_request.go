@@ -228,7 +228,7 @@ func askToSign(
 // parseNextKID validates the kid of the device key that k is to adopt. A transit key's kid is its SHA-256 thumbprint,
 // so it identifies the key itself, whatever its label is.
 func parseNextKID(c *node.Call, k *keystate.Key, text string) (string, error) {
-	if !k.Type.ECDSA() && !k.Type.RSA() {
+	if !k.Type.FitsDevice() {
 		return "", errs.Invalid("next_kid", "is for a key in a device, which can't have the type %s", k.Type)
 	}
 

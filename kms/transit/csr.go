@@ -6,6 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
+	"errors"
 	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -70,10 +71,6 @@ func (s *Service) signCSR(c *node.Call, a *gate.Admission, ref KeyRef, req *wire
 	if err != nil {
 		return nil, err
 	}
-	algorithm, options, err := csrAlgorithm(v)
-	if err != nil {
-		return nil, err
-	}
 	a.Record.Input = s.node.Hash(hashCSR, k.ID(), info)
 
 	use, err := s.node.OpenKey(c, a.Pass(), pass.Sign, v.ID())
@@ -81,12 +78,24 @@ func (s *Service) signCSR(c *node.Call, a *gate.Admission, ref KeyRef, req *wire
 		return nil, err
 	}
 	defer use.Close()
-	signature, err := s.signIfApproved(c, a, use, k, v, options, info)
+
+	var options keyring.Options
+	var signature []byte
+	for _, options = range csrOptions(v) {
+		signature, err = s.signIfApproved(c, a, use, k, v, options, info)
+		if !errors.Is(err, errs.KeyTypeUnsupported) {
+			break
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
 	a.Record.Output = s.node.Hash(gate.HashSignature, k.ID(), signature)
 
+	algorithm, err := csrAlgorithm(v, options)
+	if err != nil {
+		return nil, err
+	}
 	text, err := encodeCSR(info, algorithm, signature)
 	return &wire.CSRData{Name: k.Name, Type: KeyInfo{Key: k}.VaultType(), CSR: text}, err
 }
@@ -131,30 +140,6 @@ func csrInfo(c *node.Call, template string, v *keystate.KeyVersion) ([]byte, err
 	info.Version = 0
 	info.PublicKey = asn1.RawValue{FullBytes: v.Public}
 	return asn1.Marshal(info)
-}
-
-// csrAlgorithm returns the signature algorithm for v, the same that Vault chooses, and its options.
-func csrAlgorithm(v *keystate.KeyVersion) (pkix.AlgorithmIdentifier, keyring.Options, error) {
-	ecdsaWith := func(last int, h keyring.Hash) (pkix.AlgorithmIdentifier, keyring.Options, error) { // RFC 5758, section 3.2
-		return pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, last}}, keyring.Options{Hash: h}, nil
-	}
-	switch {
-	case v.Type == keystate.ECDSAP256:
-		return ecdsaWith(2, keyring.SHA256)
-	case v.Type == keystate.ECDSAP384:
-		return ecdsaWith(3, keyring.SHA384)
-	case v.Type == keystate.ECDSAP521:
-		return ecdsaWith(4, keyring.SHA512)
-	case v.Type.RSA(): // sha256WithRSAEncryption (RFC 4055, section 5)
-		return pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 1, 11}, Parameters: asn1.NullRawValue}, keyring.Options{PKCS1v15: true}, nil
-	}
-	// Ed25519 and ML-DSA have one identifier for keys and signatures (RFC 8410, RFC 9881).
-	var spki struct {
-		Algorithm pkix.AlgorithmIdentifier
-		Key       asn1.BitString
-	}
-	_, err := asn1.Unmarshal(v.Public, &spki)
-	return spki.Algorithm, keyring.Options{}, err
 }
 
 // extensionRequest is the attribute of a certificate request that holds extensions (RFC 2985, section 5.4.2).

@@ -58,15 +58,11 @@ func checkTokenTTL(i *wire.IssuerImport) error {
 }
 
 // ImportVersion unwraps an imported key and returns it as an uncommitted key version. For an HMAC
-// key, minSize is the minimum length in bytes (0 for none) and size is the actual length. If i names a device key, it calls
-// AdoptVersion instead.
+// key, minSize is the minimum length in bytes (0 for none) and size is the actual length. For a device key,
+// use AdoptVersion instead.
 //
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, minSize int, i *wire.IssuerImport) (v *keystate.KeyVersion, size int, err error) {
-	if Adopts(i) {
-		v, err = s.AdoptVersion(ctx, c, a, at, typ, false, i)
-		return v, 0, err
-	}
 	return unwrapVersion(ctx, s, c, a, at, typ, minSize, i, nil)
 }
 

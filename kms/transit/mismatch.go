@@ -120,7 +120,7 @@ func blameField(err error) error {
 		return errs.InField("hash_algorithm", err)
 	case errors.Is(err, keyring.ErrSalt):
 		return errs.InField("salt_length", err)
-	case errors.Is(err, keyring.ErrDigestLength):
+	case errors.Is(err, keyring.ErrDigestLength), errors.Is(err, keyring.ErrMessageLength):
 		return errs.InField("input", err)
 	}
 	return err

@@ -23,7 +23,7 @@ func (d *server) devices() error {
 		return err
 	}
 
-	for _, step := range []func() error{d.attachDevice, d.deviceKeys, d.deviceIssuers, d.deviceClaim} {
+	for _, step := range []func() error{d.attachDevice, d.deviceKeys, d.deviceIssuers, d.deviceClaim, d.deviceEd25519} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -45,6 +45,7 @@ func (d *server) attachDevice() error {
 
 	for label, keyType := range map[string]string{
 		"signet-rsa":          "rsa:2048",
+		"signet-ed25519":      "EC:edwards25519",
 		"signet-moved":        "EC:prime256v1",
 		"signet-approved":     "EC:prime256v1",
 		"signet-issuer":       "EC:prime256v1",
@@ -116,6 +117,21 @@ func (d *server) deviceKeys() error {
 		d.queueFailure("transit/keys/"+name+"/rotate", nil, "rotation_not_allowed")
 	}
 	return nil
+}
+
+// deviceEd25519 adopts an Ed25519 key. It does nothing if the server's release is below feature level 13.
+func (d *server) deviceEd25519() error {
+	if supported, err := d.hasLevel(13); !supported {
+		return err
+	}
+
+	const path = "transit/keys/hsm-ed25519"
+	if err := d.post(write{path + "/import", inDevice("signet-ed25519")}); err != nil {
+		return err
+	}
+	d.readLater(path)
+	d.queueFailure("transit/sign/hsm-ed25519", object{"input": b64("new")}, "device_unavailable")
+	return d.samples(&key{"hsm-ed25519", "ed25519", 1})
 }
 
 // deviceIssuers creates one issuer in the device, and moves another one there. Every key version signs a JWT.

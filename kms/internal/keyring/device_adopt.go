@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/ecdsa"
+	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
 	"errors"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/internal/pass"
@@ -20,9 +22,9 @@ import (
 type Adoption struct {
 	Device string
 	Key    string           // the label
-	Type   keystate.KeyType // if empty, any ECDSA or RSA type is accepted
+	Type   keystate.KeyType // if empty, any type that fits a device is accepted
 	KID    string           // if empty, it is chosen as for a generated key
-	PSS    bool             // an RSA key must be able to sign with PSS, rather than with PKCS #1 v1.5
+	Alg    jose.Alg         // the key must be able to sign with this; if empty, with any of DeviceOptions
 
 	// Check rejects a key that already has an owner. It runs before the test signature, because a key with an approval
 	// rule would otherwise sign without an approval (invariant 13). It may change Number and KID, to bring back
@@ -33,10 +35,14 @@ type Adoption struct {
 // Adopted is a device key as a new version in its stored form.
 type Adopted struct {
 	Generated
-	Number     uint32
-	Type       keystate.KeyType
-	Device     *keystate.Device
-	TestDigest []byte // the SHA-256 digest that the device is asked to sign as a test
+	Number uint32
+	Type   keystate.KeyType
+	Device *keystate.Device
+
+	// TestDigest is what the device is asked to sign as a test. For a hash other than SHA-256, it is hashed again.
+	TestDigest []byte
+	// Tested has the options of the test signature that succeeded.
+	Tested Options
 
 	Extractable bool // the device doesn't report that the key was always sensitive and never extractable
 }
@@ -85,7 +91,8 @@ func (k *Keyring) Adopt(
 		return nil, err
 	}
 
-	if err := k.testSignature(ctx, adopted, Options{PKCS1v15: !a.PSS}); err != nil {
+	adopted.Tested, err = k.testKey(ctx, adopted, a.Alg)
+	if err != nil {
 		return nil, err
 	}
 	return adopted, nil
@@ -93,11 +100,9 @@ func (k *Keyring) Adopt(
 
 // accept applies the rules for an imported key to a device's public key. Errors wrap ErrImport.
 func (a *Adoption) accept(described *device.Key) (*Adopted, error) {
-	public, _ := x509.ParsePKIXPublicKey(described.Public)
-	keyType := deviceKeyType(public)
-	if keyType == "" {
-		return nil, importError("a key in a device must be an ECDSA key on P-256, P-384, or P-521, " +
-			"or an RSA key of 2048, 3072, or 4096 bits")
+	keyType, err := DeviceKeyType(described.Public)
+	if err != nil {
+		return nil, err
 	}
 	if a.Type != "" && a.Type != keyType {
 		return nil, importError("the key in the device has the type %s, but the type must be %s", keyType, a.Type)
@@ -119,17 +124,24 @@ func (a *Adoption) accept(described *device.Key) (*Adopted, error) {
 	}, nil
 }
 
-// deviceKeyType returns the type of a public key, or "" if a key in a device can't have that type.
-func deviceKeyType(public any) keystate.KeyType {
+// DeviceKeyType returns the type of a DER SubjectPublicKeyInfo, if a key in a device can have that type. Errors wrap
+// ErrImport.
+func DeviceKeyType(spki []byte) (keystate.KeyType, error) {
+	public, _ := x509.ParsePKIXPublicKey(spki)
+	if _, ok := public.(ed25519.PublicKey); ok {
+		return keystate.Ed25519, nil
+	}
+
 	for _, t := range keystate.KeyTypes() {
 		if key, ok := public.(*ecdsa.PublicKey); ok && t.ECDSA() && key.Curve == curve(t) {
-			return t
+			return t, nil
 		}
 		if key, ok := public.(*rsa.PublicKey); ok && t.RSA() && key.N.BitLen() == rsaBits(t) {
-			return t
+			return t, nil
 		}
 	}
-	return ""
+	return "", importError("a key in a device must be an ECDSA key on P-256, P-384, or P-521, " +
+		"an RSA key of 2048, 3072, or 4096 bits, or an Ed25519 key")
 }
 
 func (s *session) sealReference(v *keystate.KeyVersion) ([]byte, error) {
@@ -139,17 +151,4 @@ func (s *session) sealReference(v *keystate.KeyVersion) ([]byte, error) {
 		return nil, ErrSealed
 	}
 	return sealed, err
-}
-
-func (k *Keyring) testSignature(ctx context.Context, adopted *Adopted, o Options) error {
-	public, err := parsePublic(adopted.Type, adopted.Public)
-	if err != nil {
-		return err
-	}
-
-	signing := verifiedSigning(adopted.Device, public, o, adopted.TestDigest)
-	signing.Wait.Canceled = ctx.Done()
-	signing.Trial = true
-	_, err = device.Sign(k.devices, signing)
-	return err
 }

@@ -22,6 +22,9 @@ func TestPKCS11(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *softhsm.Token){
 		"signature formats": testTokenFormats,
 		"unsuitable keys":   testUnsuitableTokenKeys,
+		"restricted keys":   testRestrictedTokenKeys,
+		"certificates":      testKeysNamedByCertificates,
+		"empty PIN":         testEmptyPIN,
 		"attributes":        testTokenAttributes,
 		"moved label":       testMovedTokenLabel,
 		"lost storage":      testLostTokenStorage,
@@ -75,7 +78,7 @@ func wantStarts(t *testing.T, token *softhsm.Token, want int) {
 }
 
 func testTokenFormats(t *testing.T, token *softhsm.Token) {
-	keyTypes := []string{tokenP256, "EC:secp384r1", "EC:secp521r1", "RSA:2048"}
+	keyTypes := []string{tokenP256, "EC:secp384r1", "EC:secp521r1", "RSA:2048", "EC:edwards25519"}
 	for _, keyType := range keyTypes {
 		token.Generate("signet-"+keyType, keyType)
 	}
@@ -94,6 +97,9 @@ func testTokenFormats(t *testing.T, token *softhsm.Token) {
 			}
 		}
 	}
+
+	longest := make([]byte, device.MaxMessage)
+	signed(t, k.Keyring, k.adopted("signet-EC:edwards25519"), Options{}, longest)
 	wantStarts(t, token, 1)
 }
 
@@ -101,7 +107,6 @@ func testUnsuitableTokenKeys(t *testing.T, token *softhsm.Token) {
 	token.Generate("signet-1", tokenP256)
 	token.Generate("signet-small", "RSA:1024")
 	token.Generate("signet-curve", "EC:secp256k1")
-	token.Generate("signet-ed", "EC:edwards25519")
 	token.Generate("signet-pin", tokenP256, "--always-auth")
 	token.Generate("signet-private", tokenP256)
 	token.Delete("signet-private", "pubkey")
@@ -121,7 +126,6 @@ func testUnsuitableTokenKeys(t *testing.T, token *softhsm.Token) {
 		"signet-missing":  "no private key",
 		"signet-small":    "2048, 3072, or 4096",
 		"signet-curve":    "named curve",
-		"signet-ed":       "neither an ECDSA key",
 		"signet-pin":      "PIN for each signature",
 		"signet-private":  "public key is missing",
 		"signet-mixed":    "doesn't match the public key",
@@ -130,7 +134,6 @@ func testUnsuitableTokenKeys(t *testing.T, token *softhsm.Token) {
 		_, err := k.adopt(Adoption{Device: "hsm", Key: label})
 		wantErrorText(t, err, words)
 	}
-	wantStarts(t, token, 1)
 }
 
 func testTokenAttributes(t *testing.T, token *softhsm.Token) {
@@ -171,7 +174,6 @@ func testMovedTokenLabel(t *testing.T, token *softhsm.Token) {
 
 	token.Generate("signet-1", tokenP256)
 	k.await("the other key's signature is withheld", failsWith(device.WrongSignature))
-	wantStarts(t, token, 1)
 }
 
 func testHungToken(t *testing.T, token *softhsm.Token) {

@@ -17,9 +17,20 @@ import (
 // one deadline, instead of one timeout for each item.
 const deviceBudget = 10 * time.Second
 
-// CheckDevice returns ErrHash if a version in a device can't sign with options that CheckSign accepts.
-func (o Options) CheckDevice() error {
-	if o.Hash == HashNone {
+// checkDevice rejects a signature that CheckSign accepts, but that a version in a device can't make.
+// Errors: ErrHash, ErrMessageLength, errs.KeyTypeUnsupported.
+func (o Options) checkDevice(t keystate.KeyType, input []byte) error {
+	signsMessage := t == keystate.Ed25519
+
+	switch {
+	case signsMessage && o.Prehashed:
+		return errs.InField("prehashed", errs.Errorf(errs.KeyTypeUnsupported, "an ed25519 key in a device can't "+
+			"sign with prehashed=true (Ed25519ph); send the message itself"))
+	case signsMessage && len(input) > device.MaxMessage:
+		return fmt.Errorf("%w: it has %d bytes, but an ed25519 key in a device signs at most %d, because the device "+
+			"gets the whole message; sign something shorter, or use an ECDSA or RSA key",
+			ErrMessageLength, len(input), device.MaxMessage)
+	case !signsMessage && o.Hash == HashNone:
 		return fmt.Errorf("%w: a key in a device can't sign with hash_algorithm=none; "+
 			"send the digest with prehashed=true, and name its hash", ErrHash)
 	}
@@ -27,7 +38,7 @@ func (o Options) CheckDevice() error {
 }
 
 // signInDevice is Sign for a version whose private key is in a device. It also returns the errors of
-// Options.CheckDevice and device.Sign.
+// Options.checkDevice and device.Sign.
 func (u *Use) signInDevice(v *keystate.KeyVersion, o Options, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
@@ -36,7 +47,7 @@ func (u *Use) signInDevice(v *keystate.KeyVersion, o Options, input []byte) ([]b
 	if err := o.CheckSign(v.Type); err != nil {
 		return nil, err
 	}
-	if err := o.CheckDevice(); err != nil {
+	if err := o.checkDevice(v.Type, input); err != nil {
 		return nil, err
 	}
 	digest, err := o.digest(v.Type, input)
@@ -82,6 +93,9 @@ func verifiedSigning(location *keystate.Device, public *publicKey, o Options, di
 	case public.ec != nil:
 		request.Scheme = device.SchemeECDSA
 		o.JWS = false // a device always returns DER
+	case public.ed != nil:
+		request.Scheme = device.SchemeEd25519
+		request.Hash = ""
 	case o.PKCS1v15:
 		request.Scheme = device.SchemePKCS1v15
 	default:

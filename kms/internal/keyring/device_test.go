@@ -1,7 +1,9 @@
 package keyring
 
 import (
-	"crypto/ed25519"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"errors"
 	"strings"
 	"testing"
@@ -97,6 +99,7 @@ func TestDeviceKeysSignTokens(t *testing.T) {
 	for keyType, algs := range map[keystate.KeyType][]jose.Alg{
 		keystate.ECDSAP256: {jose.ES256},
 		keystate.ECDSAP521: {jose.ES512},
+		keystate.Ed25519:   {jose.EdDSA},
 		keystate.RSA2048:   {jose.RS256, jose.PS384},
 	} {
 		k, _, v := withDeviceKey(t, keyType)
@@ -117,7 +120,7 @@ func TestDeviceKeysSignTokens(t *testing.T) {
 
 func TestDeviceSignaturesAreVerified(t *testing.T) {
 	t.Parallel()
-	for _, keyType := range []keystate.KeyType{keystate.ECDSAP256, keystate.RSA2048} {
+	for _, keyType := range []keystate.KeyType{keystate.ECDSAP256, keystate.RSA2048, keystate.Ed25519} {
 		k, hsm, v := withDeviceKey(t, keyType)
 
 		hsm.SetFault(devicetest.Corrupt)
@@ -141,7 +144,9 @@ func TestAdoptionRejects(t *testing.T) {
 	t.Parallel()
 	k, hsm, _ := withDeviceKey(t, keystate.ECDSAP256)
 	hsm.Generate("payroll", keystate.ECDSAP256)
-	hsm.Put("signet-ed", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	weak, err := ecdsa.GenerateKey(elliptic.P224(), rand.Reader)
+	wantErrorIs(t, "generate", err, nil)
+	hsm.Put("signet-weak", weak)
 	owned := func(*Adopted) error { return errors.New("already owned") }
 	before := hsm.Signatures()
 
@@ -155,7 +160,7 @@ func TestAdoptionRejects(t *testing.T) {
 		{Adoption{Device: "hsm", Key: strings.Repeat("signet-", 40)}, "device_key", "256 bytes"},
 		{Adoption{Device: "hsm", Key: "payroll"}, "device_key", "key_prefix"},
 		{Adoption{Device: "hsm", Key: "signet-2"}, "device_key", "no private key"},
-		{Adoption{Device: "hsm", Key: "signet-ed"}, "device_key", "must be an ECDSA key"},
+		{Adoption{Device: "hsm", Key: "signet-weak"}, "device_key", "must be an ECDSA key"},
 		{Adoption{Device: "hsm", Key: "signet-1", Type: keystate.RSA3072}, "device_key", "ecdsa-p256"},
 		{Adoption{Device: "hsm", Key: "signet-1", Check: owned}, "", "already owned"},
 	} {
@@ -167,7 +172,7 @@ func TestAdoptionRejects(t *testing.T) {
 	}
 
 	signingPass := pass.Mint(pass.Sign, mount+"/k")
-	_, err := k.Adopt(t.Context(), signingPass, mount, "k", 1, Adoption{Device: "hsm", Key: "signet-1"})
+	_, err = k.Adopt(t.Context(), signingPass, mount, "k", 1, Adoption{Device: "hsm", Key: "signet-1"})
 	wantErrorIs(t, "a pass for another action", err, pass.ErrWrongUse)
 	if hsm.Signatures() != before {
 		t.Error("a rejected key was asked to sign")

@@ -25,6 +25,8 @@ var (
 	ErrSalt = errors.New("invalid salt_length")
 	// ErrDigestLength means that a prehashed input is not as long as the hash's output.
 	ErrDigestLength = errors.New("prehashed input has the wrong length")
+	// ErrMessageLength means that a message is too long for an Ed25519 key in a device.
+	ErrMessageLength = errors.New("the message to sign is too long")
 	// ErrCiphertext means that the ciphertext, the key version or the associated data is wrong.
 	// These cases are indistinguishable.
 	ErrCiphertext = errors.New("invalid ciphertext: unable to decrypt: check that it is unmodified, " +

@@ -91,6 +91,7 @@ var translations = []struct {
 	{keyring.ErrPrehashedEd25519, errs.BadRequest},
 	{keyring.ErrSalt, errs.BadRequest},
 	{keyring.ErrDigestLength, errs.BadRequest},
+	{keyring.ErrMessageLength, errs.BadRequest},
 	{keyring.ErrCiphertext, errs.BadCiphertext},
 	{keyring.ErrNoHMACKey, errs.NoHMACKey},
 	{keyring.ErrKeySize, errs.BadRequest},

@@ -131,6 +131,8 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 // MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
+	case v.Device != nil && v.Type == Ed25519: // an older node would reject the command that the others apply
+		return stored.Release08Level
 	case v.JWTKID != "" || len(v.SecretSum) != 0 || v.Device != nil:
 		return stored.Release07Level
 	case v.OpenPGP != nil:

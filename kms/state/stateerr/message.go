@@ -63,6 +63,7 @@ var messages = map[Refusal]string{
 		"create the next key in the device, and adopt it with --device and --device-key",
 	ErrLostDeviceKey: "this name belongs to a device key that was lost in disaster recovery, so a software key can't " +
 		"take it; adopt the key again with --device and --device-key, or choose another name",
+	ErrBadDeviceVersion: "a key in a device must be an ECDSA, RSA, or Ed25519 key, and can't be derived",
 	ErrDevicePeriod: "a key in a device can't rotate automatically, because Signet doesn't create keys there; " +
 		"set the rotation period to 0",
 	ErrAdoptionNotApproved: "the key has an approval rule, and no approved request names this device key's kid; " +

@@ -18,10 +18,10 @@ import (
 )
 
 // AdoptionHelp is the paragraph about adoption in a command's help.
-const AdoptionHelp = `With --device and --device-key, Signet adopts an ECDSA or RSA key that stays in
-an HSM. This also requires the sudo capability on sys/devices/DEVICE. You can
-adopt each device key only once, and all later versions must be device keys too,
-so check your command with --dry-run first.`
+const AdoptionHelp = `With --device and --device-key, Signet adopts an ECDSA, RSA, or Ed25519 key that
+stays in an HSM. This also requires the sudo capability on sys/devices/DEVICE.
+You can adopt each device key only once, and all later versions must be device
+keys too, so check your command with --dry-run first.`
 
 // Adoption has the flags with which a command adopts a key from a device. Its fields go into the request.
 type Adoption struct {

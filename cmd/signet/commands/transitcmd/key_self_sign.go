@@ -2,7 +2,10 @@ package transitcmd
 
 import (
 	"context"
+	"crypto"
+	"crypto/ecdsa"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
@@ -67,8 +70,7 @@ set-certificate paths.`,
 				"to print it, run: signet key certificate "+path.Args("--key-version", strconv.Itoa(version)),
 				"to replace it, add --force; verifiers that trust only the old certificate will need the new one")
 		}
-		template := certificateTemplate(names, *ttl)
-		der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
+		der, err := selfSign(certificateTemplate(names, *ttl), signer)
 		if err != nil {
 			return err
 		}
@@ -80,6 +82,26 @@ set-certificate paths.`,
 		}
 		return c.Print(out, verbatim(text))
 	})
+}
+
+// selfSign signs with the usual algorithm for the key, or with another one if the key's device doesn't allow that.
+func selfSign(template *x509.Certificate, signer crypto.Signer) (der []byte, err error) {
+	algorithms := []x509.SignatureAlgorithm{x509.UnknownSignatureAlgorithm} // crypto/x509 chooses
+	switch signer.Public().(type) {
+	case *rsa.PublicKey:
+		algorithms = append(algorithms, x509.SHA256WithRSAPSS, x509.SHA384WithRSA, x509.SHA384WithRSAPSS,
+			x509.SHA512WithRSA, x509.SHA512WithRSAPSS)
+	case *ecdsa.PublicKey:
+		algorithms = append(algorithms, x509.ECDSAWithSHA256, x509.ECDSAWithSHA384, x509.ECDSAWithSHA512)
+	}
+
+	for _, template.SignatureAlgorithm = range algorithms {
+		der, err = x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
+		if cli.CodeOf(err) != wire.KeyTypeUnsupported {
+			break
+		}
+	}
+	return der, err
 }
 
 func certificateTemplate(names *x509.CertificateRequest, ttl time.Duration) *x509.Certificate {
