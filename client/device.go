@@ -2,7 +2,9 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"net/url"
 
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -15,4 +17,32 @@ import (
 func (s Sys) Devices(ctx context.Context) (wire.DeviceList, error) {
 	cl := call{method: http.MethodGet, path: "sys/devices"}
 	return fetch[wire.DeviceList](ctx, s.c, cl)
+}
+
+// DeviceKeys returns all keys in a device whose labels begin with its key_prefix, with their owners. It fetches them
+// one page at a time. A server before 0.8.0 has no such route.
+func (s Sys) DeviceKeys(ctx context.Context, device string) (wire.DeviceKeyList, error) {
+	path, err := join("sys/devices", device, "keys")
+	if err != nil {
+		return wire.DeviceKeyList{}, err
+	}
+
+	all := wire.DeviceKeyList{Keys: []wire.DeviceKey{}}
+	cl := call{method: http.MethodGet, path: path}
+	for {
+		page, err := fetch[wire.DeviceKeyList](ctx, s.c, cl)
+		if err != nil {
+			return wire.DeviceKeyList{}, err
+		}
+		all.Node = page.Node
+		all.Keys = append(all.Keys, page.Keys...)
+
+		if page.Next == "" {
+			return all, nil
+		}
+		if page.Next <= cl.query.Get("after") {
+			return wire.DeviceKeyList{}, errors.New("the server repeated a page of the device's keys")
+		}
+		cl.query = url.Values{"after": {page.Next}}
+	}
 }

@@ -226,6 +226,7 @@ var table = []Op{
 	{Name: "sys/storage/raft/join-token/delete", Kind: Change, Words: "delete join token {name}"},
 	{Name: "sys/checklist", Kind: Read, Words: "read the production checklist"},
 	{Name: "sys/devices", Kind: Read, Words: "read the state of the signing devices"},
+	{Name: "sys/devices/keys", Kind: Read, Words: "list the keys in a signing device"},
 	{Name: "sys/storage/raft/autopilot/state", Kind: Read, Words: "read autopilot's state"},
 	{Name: "sys/storage/raft/autopilot/configuration", Kind: Change, Words: "set autopilot's configuration"},
 	{Name: "sys/storage/raft/snapshot", Kind: Read, Words: "download a backup"},

@@ -93,6 +93,7 @@ policy "auditor" {
     path "sys/checklist"                    { capabilities = ["read"] }
     path "sys/deleted-mounts"               { capabilities = ["read", "list"] }
     path "sys/devices"                      { capabilities = ["read"] }
+    path "sys/devices/+/keys"               { capabilities = ["read"] }
     path "sys/ha-status"                    { capabilities = ["read"] }
     path "sys/key-status"                   { capabilities = ["read"] }
     path "sys/metrics"                      { capabilities = ["read"] }

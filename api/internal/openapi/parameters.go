@@ -35,6 +35,7 @@ var pathVariables = map[string]string{
 	"auth/{name}":           "The auth method's path, without `auth/`.",
 	"crls/{name}":           "The CRL's name.",
 	"deleted-mounts/{name}": "The accessor of the disabled engine.",
+	"devices/{name}":        "The signing device's name.",
 	"join-token/{name}":     "The join token's ID.",
 	"mounts/{name}":         "The engine's path.",
 	"owners/{name}":         "The owner's ID.",

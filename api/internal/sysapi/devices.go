@@ -2,10 +2,11 @@ package sysapi
 
 import (
 	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 )
 
-// DeviceRoutes returns the route that reports on the devices that store signing keys.
+// DeviceRoutes returns the routes that report on the devices that store signing keys.
 func DeviceRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{{
 		Methods:   "GET",
@@ -18,5 +19,20 @@ func DeviceRoutes(k *kms.Service) []*rest.Route {
 		// This route doesn't check the path, but every route that adopts a key does.
 		FurtherPolicyPath: "sys/devices/{name}",
 		FurtherNeedsSudo:  true,
+	}, {
+		Methods:   "GET",
+		Path:      "sys/devices/{name}/keys",
+		Operation: "sys/devices/keys",
+		Effect:    rest.SlowRead,
+		Summary:   "List the keys in a signing device with their owners, one page at a time.",
+		Handler:   rest.HandleQuery(deviceKeys),
 	}}
+}
+
+type deviceKeysQuery struct {
+	After rest.Param `json:"after"` // Return only the keys whose labels sort after this one.
+}
+
+func deviceKeys(rq *rest.Request, q *deviceKeysQuery, _ *rest.Nothing) (wire.DeviceKeyList, error) {
+	return rq.Server.KMS.Sys.DeviceKeys(rq.Context(), rq.Call, rq.Vars["name"], q.After.Text())
 }

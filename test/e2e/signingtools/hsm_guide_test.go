@@ -114,6 +114,7 @@ func startHSMGuide(t *testing.T) *hsmGuide {
 	g.keeper = g.admin.with("SIGNET_TOKEN=" + g.cluster.Leader().NewToken("hsm-keys"))
 	g.awaitDevice()
 	t.Log(g.keeper.run(g.block("device status")))
+	g.wantText(g.keeper.run(g.block("device keys")), "signet-release-1  rsa-3072    -      -")
 	return g
 }
 

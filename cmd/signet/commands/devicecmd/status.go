@@ -16,7 +16,7 @@ const howToConfigure = "add a device block to each node's configuration, and res
 
 // NewCommand returns "signet device".
 func NewCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("device", "check the HSMs that store signing keys", newStatusCommand(c))
+	return cli.Group("device", "check the HSMs that store signing keys", newStatusCommand(c), newKeysCommand(c))
 }
 
 func newStatusCommand(c *cli.Env) *cobra.Command {
