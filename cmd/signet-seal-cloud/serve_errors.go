@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -33,17 +34,18 @@ func classify(err error) deviceserver.Error {
 		return deviceserver.Throttled.Errorf("the account is over its request quota in AWS KMS (%s)", code)
 	}
 
+	message := strings.TrimSuffix(reported.ErrorMessage(), ".") // the server may continue the sentence
 	switch code {
 	case "NotFoundException":
-		return deviceserver.KeyNotFound.Errorf("AWS KMS doesn't have the key: %s", reported.ErrorMessage())
+		return deviceserver.KeyNotFound.Errorf("AWS KMS doesn't have the key: %s", message)
 	case "DisabledException":
 		return deviceserver.KeyUnusable.Errorf("it is disabled in AWS KMS; enable it with 'aws kms enable-key'")
 	case "KMSInvalidStateException":
-		return deviceserver.KeyUnusable.Errorf("its state in AWS KMS doesn't allow this: %s", reported.ErrorMessage())
+		return deviceserver.KeyUnusable.Errorf("its state in AWS KMS doesn't allow this: %s", message)
 	case invalidKeyUsage:
 		return deviceserver.KeyUnusable.Errorf("its alias now belongs to a key of another type")
 	case accessDenied:
-		return deviceserver.KeyUnusable.Errorf("AWS denies access: %s", reported.ErrorMessage())
+		return deviceserver.KeyUnusable.Errorf("AWS denies access: %s", message)
 	case "UnrecognizedClientException", "InvalidClientTokenId", "InvalidSignatureException", "ExpiredTokenException":
 		// The next program reads the credentials again.
 		return deviceserver.SessionLost.Errorf("AWS rejects the node's credentials (%s); "+

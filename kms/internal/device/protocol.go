@@ -3,7 +3,7 @@ package device
 import "strconv"
 
 // ProtocolVersion is the version of the messages below. Each message is one line of JSON, and readers ignore unknown
-// fields. cmd/signet-seal-pkcs11 is a separate module, and has its own copy of these types.
+// fields. The programs are separate modules, and their copy of these types is in cmd/internal/deviceserver.
 const ProtocolVersion = 1
 
 // maxLine is the size limit of a response in bytes.
