@@ -140,6 +140,13 @@ groups:
             {{ range printf "signet_device_problem_info{job=%q,instance=%q}" $labels.job $labels.instance | query -}}
             Device {{ .Labels.device }}: {{ .Labels.cause }}. {{ end }}Run 'signet device status' for details.
           runbook: docs/monitoring/alarms.md#device_unavailable
+      - alert: SignetDeviceKeyFailing
+        expr: signet_alarm_active{alarm="device_key_failing"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A key in a signing device is failing on {{ $labels.instance }}"
+          runbook: docs/monitoring/alarms.md#device_key_failing
       - alert: SignetDeviceWrongSignature
         expr: signet_alarm_active{alarm="device_wrong_signature"} > 0
         labels: {severity: critical}

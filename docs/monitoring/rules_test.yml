@@ -19,10 +19,12 @@ tests:
       - {series: 'signet_device_problem_info{job="signet",instance="a",device="hsm",cause="wrong_pin"}', values: _ 1 1 1}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="device_unavailable"}', values: 0 0 1 1}
       - {series: 'signet_alarm_active{job="signet",instance="c",alarm="device_wrong_signature"}', values: 0 0 0 1}
+      - {series: 'signet_alarm_active{job="signet",instance="d",alarm="device_key_failing"}', values: 0 1 1 1}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 3m
         exp_samples:
+          - {labels: '{alertname="SignetDeviceKeyFailing",instance="d"}', value: 1}
           - {labels: '{alertname="SignetDeviceUnavailable",instance="a"}', value: 1}
           - {labels: '{alertname="SignetDeviceWrongSignature",instance="c"}', value: 1}
     alert_rule_test:
