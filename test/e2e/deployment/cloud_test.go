@@ -40,6 +40,18 @@ func awsEnv(endpoint string) map[string]string {
 	}
 }
 
+// setAWSEnv replaces the AWS settings that the test's nodes inherit.
+func setAWSEnv(t *testing.T, endpoint string) {
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "")
+		}
+	}
+	for name, value := range awsEnv(endpoint) {
+		t.Setenv(name, value)
+	}
+}
+
 func startMoto(t *testing.T) *moto {
 	address := daemon.AddressForTest(t)
 	host, port, _ := net.SplitHostPort(address)
@@ -103,14 +115,7 @@ func TestAWSKMS(t *testing.T) {
 	program, m := build(t, "signet-seal-cloud", "0"), startMoto(t)
 	proxy := httptest.NewServer(m)
 	t.Cleanup(proxy.Close)
-	for _, v := range os.Environ() {
-		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {
-			t.Setenv(name, "")
-		}
-	}
-	for name, value := range awsEnv(proxy.URL) {
-		t.Setenv(name, value)
-	}
+	setAWSEnv(t, proxy.URL)
 	arn := m.call(t, "CreateKey", "{}")
 	m.call(t, "CreateAlias", fmt.Sprintf(`{"AliasName": "alias/signet", "TargetKeyId": %q}`, arn))
 
