@@ -344,10 +344,10 @@ func TestKeyAdoptedThroughAnotherNodeIsFound(t *testing.T) {
 			n.wantSign(device.Wait{}, nil, 0)
 		}
 
-		everySecond(time.Hour, useBoth)
+		everySecond(15*time.Minute, useBoth)
 		n.wantState(device.Degraded, device.KeyNotFound)
-		if logins := n.hsm.Logins(); logins > 22 {
-			t.Errorf("%d logins, want at most 22", logins)
+		if logins := n.hsm.Logins(); logins > 13 {
+			t.Errorf("%d logins, want at most 13", logins)
 		}
 
 		created.Store(true)

@@ -113,8 +113,8 @@ func (s *Set) Stop() {
 	detach.Do(ctx, s.running.Wait)
 }
 
-// Retry makes each unavailable device try again without waiting for its backoff, and repeats a replacement that has just
-// failed. The server calls it on SIGHUP.
+// Retry makes each unavailable device try again without waiting for its backoff, and repeats a replacement that has
+// just failed. The server calls it on SIGHUP.
 func (s *Set) Retry() {
 	for _, d := range s.devices {
 		notify(d.retryNow)
