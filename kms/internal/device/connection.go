@@ -16,6 +16,8 @@ type connection struct {
 
 	signatures atomic.Uint64 // responses that contained a signature, which show that the device is making progress
 
+	users sync.WaitGroup // the requests that have been given this connection, and haven't returned yet
+
 	breakOnce sync.Once
 	broken    chan struct{} // closed once the program must be replaced
 	reason    *failure      // set before broken is closed
@@ -45,6 +47,36 @@ func (c *connection) fail(reason *failure) {
 		close(c.broken)
 		_ = c.program.Close()
 	})
+}
+
+func (c *connection) isBroken() bool {
+	select {
+	case <-c.broken:
+		return true
+	default:
+		return false
+	}
+}
+
+// end gives the program of a broken connection some time to exit, and then kills it. It reports whether the program has
+// exited.
+func (c *connection) end() (exited bool) {
+	if c.reason.cause == Timeout {
+		c.program.Kill()
+	}
+
+	select {
+	case <-c.program.Exited():
+		return true
+	case <-time.After(exitGrace):
+		c.program.Kill()
+		return false
+	}
+}
+
+func (c *connection) awaitExit() {
+	c.end()
+	<-c.program.Exited()
 }
 
 func (c *connection) readResponses() {
@@ -131,7 +163,7 @@ func (c *connection) call(request Request, timeout time.Duration, finished func(
 		late := failuref(Timeout, "it didn't respond within %s", timeout)
 		go func() {
 			defer finished()
-			if c.hangs(reply, progress) {
+			if c.hangs(request.Op, reply, progress) {
 				c.fail(late)
 			}
 		}()
@@ -141,10 +173,11 @@ func (c *connection) call(request Request, timeout time.Duration, finished func(
 
 // hangs decides whether an overdue call is hung or only slow. A device that works on one call at a time can have
 // MaxParallel others ahead of this one, so the call gets that many more timeouts, as long as each brings a signature.
-func (c *connection) hangs(reply <-chan *Response, progress uint64) bool {
+// A list needs no such sign of life, because it can take long by itself.
+func (c *connection) hangs(op string, reply <-chan *Response, progress uint64) bool {
 	for range c.config.MaxParallel {
 		latest := c.signatures.Load()
-		if latest == progress {
+		if latest == progress && op != OpList {
 			return true
 		}
 		progress = latest
