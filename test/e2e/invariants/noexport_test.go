@@ -161,6 +161,9 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if regexp.MustCompile(`^(auth/(cert|kubernetes|jwt|oidc)/|jwt/foreign)`).MatchString(route.Pattern) {
 			continue // these routes open no key, and have no mount or issuer here
 		}
+		if strings.HasPrefix(route.Pattern, "sys/devices/") {
+			continue // this node has no device, and a device's program never returns a private key
+		}
 		if strings.Contains(route.Pattern, "{issuer}") {
 			continue // TestNoIssuerEndpointAnswersAPrivateKey covers the issuer routes
 		}
