@@ -5,56 +5,31 @@ import (
 	"fmt"
 
 	"github.com/miekg/pkcs11"
+
+	"github.com/signet-kms/signet/cmd/internal/deviceserver"
 )
 
-// kms/internal/device/protocol.go documents these messages, and failure.go beside it documents the causes.
-const protocolVersion = 1
-
-type request struct {
-	ID     uint64 `json:"id"`
-	Op     string `json:"op"`
-	Key    string `json:"key"`
-	Scheme string `json:"scheme"`
-	Hash   string `json:"hash"`
-	Salt   uint   `json:"salt"`
-	Digest []byte `json:"digest"`
-}
-
-type response struct {
-	ID         uint64       `json:"id"`
-	Error      cause        `json:"error,omitempty"`
-	Message    string       `json:"message,omitempty"`
-	Version    int          `json:"version,omitempty"`
-	Credential string       `json:"credential,omitempty"`
-	Key        *description `json:"key,omitempty"`
-	Signature  []byte       `json:"signature,omitempty"`
-}
-
-type description struct {
-	Public           []byte `json:"public"`
-	Local            bool   `json:"local"`
-	AlwaysSensitive  bool   `json:"always_sensitive"`
-	NeverExtractable bool   `json:"never_extractable"`
-	Manufacturer     string `json:"manufacturer"`
-	Model            string `json:"model"`
-	Serial           string `json:"serial"`
-}
+type (
+	request     = deviceserver.Request
+	response    = deviceserver.Response
+	description = deviceserver.Key
+)
 
 // A cause tells the server how to react to an error.
-type cause string
+type cause deviceserver.Cause
 
 const (
-	startFailed   cause = "start_failed"
-	protocolError cause = "protocol_error"
-	unreachable   cause = "unreachable"
-	sessionLost   cause = "session_lost"
-	wrongPIN      cause = "wrong_pin"
-	pinLocked     cause = "pin_locked"
-	keyNotFound   cause = "key_not_found"
-	keyAmbiguous  cause = "key_ambiguous"
-	keyUnusable   cause = "key_unusable"
-	unsupported   cause = "unsupported"
-	failed        cause = "failed"
+	startFailed   = cause(deviceserver.StartFailed)
+	protocolError = cause(deviceserver.ProtocolError)
+	unreachable   = cause(deviceserver.Unreachable)
+	sessionLost   = cause(deviceserver.SessionLost)
+	wrongPIN      = cause(deviceserver.WrongPIN)
+	pinLocked     = cause(deviceserver.PINLocked)
+	keyNotFound   = cause(deviceserver.KeyNotFound)
+	keyAmbiguous  = cause(deviceserver.KeyAmbiguous)
+	keyUnusable   = cause(deviceserver.KeyUnusable)
+	unsupported   = cause(deviceserver.Unsupported)
+	failed        = cause(deviceserver.Failed)
 )
 
 type causeError struct {
@@ -88,8 +63,10 @@ func classify(err error) causeError {
 		return sessionLost.errorf("the session with the token is no longer valid (%w)", err)
 	case pkcs11.CKR_DEVICE_ERROR, pkcs11.CKR_DEVICE_REMOVED, pkcs11.CKR_TOKEN_NOT_PRESENT, pkcs11.CKR_SLOT_ID_INVALID:
 		return unreachable.errorf("the token is not responding (%w)", err)
-	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_KEY_TYPE_INCONSISTENT, pkcs11.CKR_KEY_SIZE_RANGE:
+	case pkcs11.CKR_KEY_TYPE_INCONSISTENT, pkcs11.CKR_KEY_SIZE_RANGE:
 		return keyUnusable.errorf("the token doesn't allow this key to sign (%w)", err)
+	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_FUNCTION_REJECTED: // as for a key that allows one padding
+		return unsupported.errorf("the token doesn't allow this kind of signature with this key (%w)", err)
 	case pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID, pkcs11.CKR_ARGUMENTS_BAD,
 		pkcs11.CKR_DATA_LEN_RANGE:
 		return unsupported.errorf("the token doesn't offer this kind of signature with this key (%w)", err)
