@@ -67,7 +67,7 @@ func chooseToken(all []token, name string) (token, error) {
 		return token{}, fail(exitUsage, "several tokens have this serial number; set --token to a unique label: %s",
 			nameTokens(bySerial))
 	}
-	return token{}, fail(exitUnavailable, "no token has this label or serial number; the library shows this user %s",
+	return token{}, fail(exitUnavailable, "no token has this label or serial number; this user can see %s",
 		cmp.Or(nameTokens(all), "no tokens"))
 }
 
