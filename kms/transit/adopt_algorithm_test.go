@@ -36,8 +36,10 @@ func TestRestrictedDeviceKeysAreAdopted(t *testing.T) {
 	}{
 		"pss":     {keystate.RSA2048, "pss", "sha2-256", "", x509.SHA256WithRSAPSS},
 		"pss-512": {keystate.RSA2048, "pss", "sha2-512", "--hash sha2-512)", x509.SHA512WithRSAPSS},
-		"pkcs1":   {keystate.RSA2048, "pkcs1v15", "sha2-384", "--hash sha2-384 --padding pkcs1v15)", x509.SHA384WithRSA},
-		"ecdsa":   {keystate.ECDSAP384, "ecdsa", "sha2-384", "--hash sha2-384)", x509.ECDSAWithSHA384},
+		"pkcs1": {
+			keystate.RSA2048, "pkcs1v15", "sha2-384", "--hash sha2-384 --padding pkcs1v15)", x509.SHA384WithRSA,
+		},
+		"ecdsa": {keystate.ECDSAP384, "ecdsa", "sha2-384", "--hash sha2-384)", x509.ECDSAWithSHA384},
 	} {
 		n.hsm.Generate("signet-"+name, test.keyType)
 		n.hsm.Restrict("signet-"+name, test.scheme, test.hash)

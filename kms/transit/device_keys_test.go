@@ -1,4 +1,4 @@
-package sys_test
+package transit_test
 
 import (
 	"crypto/ecdsa"
@@ -24,7 +24,7 @@ import (
 func deviceKeys(n *kmstest.Node) (keys []wire.DeviceKey, pages int) {
 	n.T.Helper()
 	for after := ""; pages == 0 || after != ""; pages++ {
-		page, err := n.Sys.DeviceKeys(n.T.Context(), n.RootCall("sys/devices/hsm/keys"), "hsm", after)
+		page, err := n.Transit.DeviceKeys(n.T.Context(), n.RootCall("sys/devices/hsm/keys"), "hsm", after)
 		n.Succeeds(err)
 		keys = append(keys, page.Keys...)
 		after = page.Next
@@ -74,11 +74,12 @@ func TestDeviceKeysAndTheirOwners(t *testing.T) {
 	// Disaster recovery has suspended the versions of the backup.
 	const p256 = "ecdsa-p256"
 	ofKey := &wire.DeviceKeyOwner{Key: "key", Version: 1, State: "suspended"}
+	ofIssuer := &wire.DeviceKeyOwner{Issuer: "acme", Version: 1, State: "suspended"}
 	want := []wire.DeviceKey{
 		{Label: "signet-alias", Type: "ed25519", Owner: ofKey},
 		{Label: "signet-free", Type: p256},
 		{Label: "signet-gone", Type: p256, Problem: "its owner no longer exists, and it can't be adopted again"},
-		{Label: "signet-issuer", Type: p256, Owner: &wire.DeviceKeyOwner{Issuer: "acme", Version: 1, State: "suspended"}},
+		{Label: "signet-issuer", Type: p256, Owner: ofIssuer},
 		{Label: "signet-key", Type: "ed25519", Owner: ofKey},
 		{Label: "signet-lost", Type: p256, Owner: &wire.DeviceKeyOwner{Key: "lost", Version: 1, State: "lost"}},
 		{Label: "signet-weak", Problem: "can't import the key"},
@@ -99,7 +100,7 @@ func TestOnlyAnAdoptersListLogsInAgain(t *testing.T) {
 
 	for token, want := range map[string]int{reader: 0, n.Root: 1} {
 		before := hsm.Logins()
-		_, err := n.Sys.DeviceKeys(t.Context(), n.Call(token, "GET", "sys/devices/hsm/keys"), "hsm", "")
+		_, err := n.Transit.DeviceKeys(t.Context(), n.Call(token, "GET", "sys/devices/hsm/keys"), "hsm", "")
 		n.Succeeds(err)
 		if got := hsm.Logins() - before; got != want {
 			t.Errorf("got %d logins, want %d", got, want)
@@ -128,11 +129,11 @@ func TestDeviceKeysComeInPages(t *testing.T) {
 		t.Errorf("got %d pages, want at least 3", pages)
 	}
 
-	_, err := n.Sys.DeviceKeys(t.Context(), n.RootCall("sys/devices/other/keys"), "other", "")
+	_, err := n.Transit.DeviceKeys(t.Context(), n.RootCall("sys/devices/other/keys"), "other", "")
 	if !errors.Is(err, errs.NotFound) {
 		t.Errorf("an unknown device: got %v, want %v", err, errs.NotFound)
 	}
-	_, err = n.Sys.DeviceKeys(t.Context(), n.RootCall("sys/devices/hsm/keys"), "hsm", strings.Repeat("x", 257))
+	_, err = n.Transit.DeviceKeys(t.Context(), n.RootCall("sys/devices/hsm/keys"), "hsm", strings.Repeat("x", 257))
 	if errs.Field(err) != "after" {
 		t.Errorf("a long label: got %v, want an error in the field after", err)
 	}

@@ -1,4 +1,4 @@
-package sys
+package transit
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 // DeviceKeys returns a page of the keys in one of this node's devices, with their owners. It needs the read
 // capability, and never signs. Errors: those of device.Set.List.
 func (s *Service) DeviceKeys(ctx context.Context, c *node.Call, name, after string) (wire.DeviceKeyList, error) {
-	list := wire.DeviceKeyList{Keys: []wire.DeviceKey{}, Node: s.store.Identity().NodeID}
+	list := wire.DeviceKeyList{Keys: []wire.DeviceKey{}, Node: s.node.Store.Identity().NodeID}
 	op := node.Operation{Name: "sys/devices/keys", Need: policy.Read}
 	err := s.node.Read(c, op, func(*gate.Admission) error {
 		// A fresh program logs in to the device again, which only a caller who may adopt keys can cause.
