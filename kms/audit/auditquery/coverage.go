@@ -50,7 +50,7 @@ func (f *fanout) periodOn(p *part) period {
 	wanted := f.asked()
 	firstSeq, oldest := p.beginning()
 	endsBeforeLog := !wanted.to.IsZero() && !wanted.to.After(oldest)
-	if !wanted.from.IsZero() || firstSeq <= 1 || endsBeforeLog {
+	if !wanted.from.IsZero() || firstSeq <= 1 || endsBeforeLog || f.asksForPrunedSeqs(firstSeq) {
 		return wanted
 	}
 
@@ -59,6 +59,13 @@ func (f *fanout) periodOn(p *part) period {
 		wanted.from = f.needed
 	}
 	return wanted
+}
+
+// asksForPrunedSeqs reports whether the query's seqs begin with 1, or have no start and end before firstSeq. With a
+// later start, the node reports the pruned records as a hole.
+func (f *fanout) asksForPrunedSeqs(firstSeq uint64) bool {
+	from, to := f.filter.FromSeq, f.filter.ToSeq
+	return from == 1 || (from == 0 && to != 0 && to < firstSeq)
 }
 
 // absences returns the records of the query's period that a node has pruned or lost. Unlike the holes within a log,

@@ -199,3 +199,26 @@ func TestCutLogCoversAnEarlierPeriod(t *testing.T) {
 		t.Errorf("a period that ends before the cut is incomplete: %+v", got)
 	}
 }
+
+func TestPrunedSeqsAreAGap(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.AddRecords(5)
+	n.PruneAuditLog()
+	n.AuditQuery.NeverHurry()
+	log := find(n, "limit=1").Nodes[0]
+
+	for seqs, incomplete := range map[string]bool{
+		"from_seq=1&to_seq=1":                 true,
+		"from_seq=2&to_seq=3":                 true,
+		"to_seq=3":                            true,
+		"from_seq=1":                          true,
+		fmt.Sprint("from_seq=", log.FirstSeq): false,
+		fmt.Sprint("to_seq=", log.FirstSeq):   false,
+	} {
+		for _, query := range []string{"search?", "search?order=oldest&", "count?"} {
+			query += seqs + "&node=" + log.Node
+			wantEqual(t, query+" is incomplete", incomplete, coverageOf(n, query).Incomplete)
+		}
+	}
+}
