@@ -185,3 +185,24 @@ func TestHistoryFollowsAnUndeletedMount(t *testing.T) {
 		"created the approval rule of key team/k",
 	}, summariesOf(n, "kind=approval-rule&name=back/k"))
 }
+
+// Release 0.7.0 recorded the query of a redirect URI in plaintext.
+func TestHidingAURLDoesNotLookLikeAMissingChange(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	write := func(settings, previous string) {
+		fields := map[string]string{
+			"mount": "auth/oidc", "role": "r", wire.AuditSettings: settings, wire.AuditPrevious: previous,
+		}
+		recordWrite(n, "auth/oidc/role/write", "auth/oidc/role/r", fields)
+	}
+
+	// Escaping the slashes gets the plaintext past this release's log.
+	write(`{"allowed_redirect_uris":"https:\/\/a.example/cb?tenant=1","token_ttl":"1m0s"}`, "")
+	hidden := "https://a.example/cb?hmac-sha256:" + strings.Repeat("0a", 32)
+	write(`{"allowed_redirect_uris":"`+hidden+`","token_ttl":"2m0s"}`, `{"token_ttl":"1m0s"}`)
+
+	created := historyOf(n, "kind=role&name=oidc/r")[1]
+	wantEqual(t, "the URI", "https://a.example/cb?tenant=1", created.Settings["allowed_redirect_uris"])
+	wantEqual(t, "notes", 0, len(created.Notes))
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -66,7 +67,7 @@ func readSettings(r *record, change *wire.AuditChange) {
 // checkContinuity adds a note if a change didn't leave the settings that the next one replaced. Reading only the
 // differences would otherwise give a wrong picture. Call it for each change, newest first.
 func (c *historyCursor) checkContinuity(change *wire.AuditChange) {
-	canCompare := c.Of == change.Name && !change.Incomplete
+	canCompare := c.Of == change.Name && !change.Incomplete && !showsURLCredentials(change.Settings)
 	if canCompare && c.Expected != fingerprintOf(change.Settings) {
 		change.Notes = append(change.Notes, "The next change started from different settings, "+
 			"for example because of a restore, a concurrent write, or a missing record.")
@@ -84,6 +85,16 @@ func (c *historyCursor) checkContinuity(change *wire.AuditChange) {
 	if change.Incomplete || change.Action == wire.AuditCreated {
 		c.Of = ""
 	}
+}
+
+// showsURLCredentials reports whether a release before 0.8.0 recorded a part of a URL that later records hide.
+func showsURLCredentials(settings map[string]string) bool {
+	for _, value := range settings {
+		if safeurl.Redact(value) != value {
+			return true
+		}
+	}
+	return false
 }
 
 func fingerprintOf(settings map[string]string) string {
