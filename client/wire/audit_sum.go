@@ -64,7 +64,9 @@ func (c *AuditCoverage) Extend(page AuditCoverage) {
 			continue
 		}
 		gaps := slices.Concat(c.Nodes[i].Gaps, n.Gaps)
-		slices.SortStableFunc(gaps, func(a, b AuditGap) int { return cmp.Compare(a.From, b.From) })
+		slices.SortStableFunc(gaps, func(a, b AuditGap) int {
+			return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To), cmp.Compare(a.Cause, b.Cause))
+		})
 		if c.Nodes[i].Answered {
 			c.Nodes[i] = n
 		}
