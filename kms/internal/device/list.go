@@ -78,11 +78,12 @@ func (s *Set) List(ctx context.Context, name, after string, fresh bool) (*Page, 
 
 // labels returns the first labels that have the key prefix and sort after the given one, and whether more follow.
 func (d *device) labels(ctx context.Context, after string) (labels []string, more bool, err error) {
-	response, reason, err := d.ask(ctx, Request{Op: OpList, Prefix: d.KeyPrefix, After: after})
-	switch {
-	case err != nil:
+	release, err := d.acquireListSlot(ctx)
+	if err != nil {
 		return nil, false, err
-	case reason != nil:
+	}
+	response, reason := d.perform(Request{Op: OpList, Prefix: d.KeyPrefix, After: after}, release)
+	if reason != nil {
 		return nil, false, d.listError(reason)
 	}
 
@@ -93,6 +94,28 @@ func (d *device) labels(ctx context.Context, after string) (labels []string, mor
 		after = label
 	}
 	return response.Labels, response.More, nil
+}
+
+// acquireListSlot gives a slot to only one list at a time. A list can take much longer than a signature, so an auditor
+// could otherwise occupy every slot. Errors: errs.Busy, errs.ClientLeft.
+func (d *device) acquireListSlot(ctx context.Context) (release func(), _ error) {
+	select {
+	case d.listing <- struct{}{}:
+	case <-time.After(d.Timeout):
+		return nil, errs.Errorf(errs.Busy, "the device %q is still listing its keys for another request; "+
+			"try again shortly", d.Name)
+	case <-ctx.Done():
+		return nil, errs.ClientLeft
+	}
+
+	if err := d.acquireSlot(Wait{Canceled: ctx.Done()}); err != nil {
+		<-d.listing
+		return nil, err
+	}
+	return func() {
+		d.queue.release()
+		<-d.listing
+	}, nil
 }
 
 // listed describes a key. It returns an error only if the failure isn't about that key.

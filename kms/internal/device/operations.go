@@ -41,7 +41,7 @@ func Sign(s *Set, signing Signing) ([]byte, error) {
 
 	request := signing.Request
 	request.Op = OpSign
-	response, reason := d.perform(request)
+	response, reason := d.perform(request, d.queue.release)
 	if reason == nil && !signing.Verify(response.Signature) {
 		// Never log or return these bytes, because a faulty RSA signature can reveal the private key.
 		reason = failuref(WrongSignature, "its signature doesn't match the public key; "+
@@ -89,7 +89,7 @@ func (d *device) passesProbe(w Wait) bool {
 	if d.acquireSlot(w) != nil {
 		return false
 	}
-	_, reason := d.perform(Request{Op: OpProbe})
+	_, reason := d.perform(Request{Op: OpProbe}, d.queue.release)
 	return reason == nil
 }
 
@@ -174,7 +174,7 @@ func (d *device) ask(ctx context.Context, request Request) (*Response, *failure,
 	if err := d.acquireSlot(Wait{Canceled: ctx.Done()}); err != nil {
 		return nil, nil, err
 	}
-	response, reason := d.perform(request)
+	response, reason := d.perform(request, d.queue.release)
 	return response, reason, nil
 }
 
@@ -194,16 +194,17 @@ func (d *device) askAfresh(ctx context.Context, request Request) (*Response, *fa
 	return nil, reason, nil
 }
 
-// perform runs an operation. The caller must have acquired a slot, which perform takes over.
-func (d *device) perform(request Request) (*Response, *failure) {
+// perform runs an operation in a slot that the caller has acquired. It calls release once the program is no longer
+// working on the operation, which may be after perform has returned.
+func (d *device) perform(request Request, release func()) (*Response, *failure) {
 	conn, reason := d.connectionFor(request)
 	if reason != nil {
-		d.queue.release()
+		release()
 		return nil, reason
 	}
 	defer conn.users.Done()
 
-	response, reason := conn.call(request, d.Timeout, d.queue.release)
+	response, reason := conn.call(request, d.Timeout, release)
 	switch {
 	case reason == nil:
 		return response, nil

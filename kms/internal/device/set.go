@@ -31,6 +31,7 @@ type device struct {
 	turn Turn
 
 	queue    queue
+	listing  chan struct{} // has an element while a request for labels has a slot, or waits for one
 	probeNow chan struct{} // also makes supervise check whether a replacement is due
 	retryNow chan struct{}
 
@@ -59,6 +60,7 @@ func NewSet(configs []Config, log hclog.Logger, turn Turn) *Set {
 			log:         log.With("device", config.Name),
 			turn:        turn,
 			queue:       queue{free: config.MaxParallel, lines: map[string][]ticket{}},
+			listing:     make(chan struct{}, 1),
 			health:      newHealth(),
 			probeNow:    make(chan struct{}, 1),
 			retryNow:    make(chan struct{}, 1),

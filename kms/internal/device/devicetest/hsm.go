@@ -39,6 +39,7 @@ type HSM struct {
 	keys        map[string]key // by label
 	fault       Fault
 	onSign      func()
+	onList      func()
 	pinRevision int
 	requests    map[string]int // operation → count
 }
@@ -122,6 +123,9 @@ func (h *HSM) SetFault(fault Fault) {
 
 // OnSign sets a function that runs before each signature. It may block, or set the fault for that signature.
 func (h *HSM) OnSign(hook func()) { h.locked(func() { h.onSign = hook }) }
+
+// OnList sets a function that runs before each list of labels. It may block.
+func (h *HSM) OnList(hook func()) { h.locked(func() { h.onList = hook }) }
 
 // Signatures returns the number of requests to sign, including those that failed.
 func (h *HSM) Signatures() int { return h.count(device.OpSign) }

@@ -60,9 +60,9 @@ func (p *program) respond(request device.Request) device.Response {
 	h := p.hsm
 	h.mu.Lock()
 	h.requests[request.Op]++
-	hook := h.onSign
+	hook := map[string]func(){device.OpSign: h.onSign, device.OpList: h.onList}[request.Op]
 	h.mu.Unlock()
-	if request.Op == device.OpSign && hook != nil {
+	if hook != nil {
 		hook()
 	}
 
