@@ -75,7 +75,11 @@ func (d *device) replace(ctx context.Context, old *connection, forced bool) *con
 		d.markReady(ctx, fresh)
 		respond(nil)
 
-		old.users.Wait()
+		if ctx.Err() == nil {
+			old.users.Wait()
+		} else { // markReady may have left old in use, and Wait can panic if it gains a user
+			old.fail(&failure{cause: causeSealed})
+		}
 		old.fail(&failure{cause: causeReplaced})
 		old.awaitExit()
 		return fresh

@@ -333,6 +333,31 @@ func TestKeyCreatedLaterIsFound(t *testing.T) {
 	})
 }
 
+func TestSealDuringAReplacement(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n *node) {
+		var programs []device.Program
+		launch := n.config.Launch
+		n.config.Launch = func() (device.Program, error) {
+			program, err := launch()
+			programs = append(programs, program)
+			return program, err
+		}
+		n.hsm.SetFault(devicetest.Hang)
+		n.start()
+
+		var signing sync.WaitGroup
+		signing.Go(func() { want(t, "the signature fails as sealed", errors.Is(n.sign(), errs.Sealed), true) })
+		want(t, "code for a missing key", errs.Code(n.describe("signet-2")), "bad_request")
+		n.Stop()
+		signing.Wait()
+
+		want(t, "programs", len(programs), 2)
+		want(t, "the old program has exited", hasExited(programs[0]), true)
+		want(t, "the fresh program has exited", hasExited(programs[1]), true)
+	})
+}
+
 func TestKeyAdoptedThroughAnotherNodeIsFound(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n *node) {
