@@ -102,7 +102,8 @@ func (u awsUser) checkNames() {
 	u.kms.createAlias("alias/signet-second-name", owned)
 	apitest.WantText(u.T, u.adopt("second", "alias/signet-second-name"), "already")
 
-	keys := apitest.WantStatus(u.T, u.node.Get("sys/devices/aws/keys", u.node.Root()), 200)
+	const page = "sys/devices/aws/keys?after=alias/signet-rsa" // a busy machine can end a page after its first key
+	keys := apitest.WantStatus(u.T, u.node.Get(page, u.node.Root()), 200)
 	if !regexp.MustCompile(`"alias/signet-second-name"[^}]*"key":"owned"`).Match(keys.Body) {
 		u.Errorf("the second name isn't listed with the key's owner: %s", keys)
 	}

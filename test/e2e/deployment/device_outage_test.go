@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // A guidedDevice is a device that a guide in the manual moves the issuer "acme" to.
@@ -59,7 +60,7 @@ func survivesOutageAndRotation(t *testing.T, device guidedDevice) *apitest.Clust
 	for _, n := range s.cluster.Nodes {
 		apitest.WantError(t, s.issue(n), 503, "device_unavailable")
 	}
-	s.cluster.Eventually("the device is unavailable on every node", func() bool {
+	poll.Eventually(t, "the device is unavailable on every node", func() bool {
 		status, _ := s.try(s.keeper, s.blocks("signet device status")[0])
 		return len(regexp.MustCompile(`\bunavailable\b`).FindAllString(status, -1)) == len(s.cluster.Nodes)
 	})
@@ -73,7 +74,7 @@ func survivesOutageAndRotation(t *testing.T, device guidedDevice) *apitest.Clust
 
 	label := device.createKey(2)
 	rotate := fmt.Sprintf("signet issuer rotate acme --device %s --device-key %s", device.name, label)
-	s.cluster.Eventually("a dry run finds the key on every node", func() bool { // a busy node may miss the time limit
+	poll.Eventually(t, "a dry run finds the key on every node", func() bool { // a busy node may miss the time limit
 		dryRun := s.command(s.keeper, rotate+" --dry-run")
 		output, err := dryRun.CombinedOutput()
 		return err == nil && !bytes.Contains(output, []byte("node"))
@@ -176,7 +177,7 @@ func (s *outageScenario) run(token, script string) string {
 }
 
 func (s *outageScenario) awaitDevice() {
-	s.cluster.Eventually("the device is ready on every node", func() bool {
+	poll.Eventually(s.T, "the device is ready on every node", func() bool {
 		_, err := s.try(s.keeper, s.blocks("signet device status")[0])
 		return err == nil
 	})
@@ -223,6 +224,6 @@ func (s *outageScenario) awaitNewestVersion() string {
 	}
 
 	kid := deviceKIDs[len(deviceKIDs)-1][1]
-	s.cluster.Eventually("every node signs with the new version", func() bool { return s.issueOnEveryNode(kid) })
+	poll.Eventually(s.T, "every node signs with the new version", func() bool { return s.issueOnEveryNode(kid) })
 	return kid
 }

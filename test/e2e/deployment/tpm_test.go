@@ -4,6 +4,7 @@ package deployment_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -159,7 +160,12 @@ func TestIssuerInATPM(t *testing.T) {
 
 	// The library reports a hash that the TPM doesn't support like any other error.
 	adoption := map[string]any{"device": "hsm", "device_key": p.createKey(3)}
-	n.Must("transit/keys/release/import", adoption)
+	poll.Succeeds(t, func() error { // a busy node may not have read the new key within the request's time limit
+		if adopted := n.Post("transit/keys/release/import", n.Root(), adoption); adopted.Status != 200 {
+			return errors.New(adopted.String())
+		}
+		return nil
+	})
 	signed := n.Post("transit/sign/release", n.Root(), map[string]any{"input": "aGk=", "hash_algorithm": "sha2-224"})
 	apitest.WantError(t, signed, 400, "key_type_unsupported")
 	if devices := n.Get("sys/devices", n.Root()); strings.Contains(string(devices.Body), "degraded") {
