@@ -5,12 +5,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 )
+
+// maxDeviceMessage is the server's limit for an Ed25519 key in a device, in bytes. With --ask, the server would apply
+// it only after people have approved.
+const maxDeviceMessage = 16 << 10
 
 // Sign signs req once the key's approvers have approved its digest.
 func (a Asker) Sign(ctx context.Context, t client.Transit, name string, req wire.SignRequest) (wire.SignData, error) {
@@ -37,6 +42,9 @@ func (a Asker) noteNoRule(name string) {
 func (a Asker) signWhenApproved(
 	ctx context.Context, t client.Transit, key wire.KeyData, req wire.SignRequest, sign func() (wire.SignData, error),
 ) (out wire.SignData, err error) {
+	if err := checkDeviceCanSign(key, req); err != nil {
+		return out, err
+	}
 	digest, err := signedDigest(key, req)
 	if err != nil {
 		return out, err
@@ -51,6 +59,21 @@ func (a Asker) signWhenApproved(
 		})
 	})
 	return out, err
+}
+
+// checkDeviceCanSign rejects the inputs that an Ed25519 key signs only in software.
+func checkDeviceCanSign(key wire.KeyData, req wire.SignRequest) error {
+	version := key.Keys[strconv.Itoa(int(req.KeyVersion.Value))]
+	if key.Type != wire.KeyEd25519 || version.Device == "" {
+		return nil
+	}
+
+	input, _ := req.Input.Value() // this command encoded it
+	if req.Prehashed.Value || len(input) > maxDeviceMessage {
+		return cli.UsageError("an ed25519 key in a device can't sign a hash, or a message larger than "+
+			cli.Size(maxDeviceMessage), "use an ECDSA or RSA key, or sign the output of sha256sum")
+	}
+	return nil
 }
 
 // signedDigest returns the digest that the server will look for in an approval when it receives req.
