@@ -9,10 +9,16 @@ import (
 const redacted = "[redacted]"
 
 // In these patterns, a URL ends at white space or a quotation mark.
+const (
+	// A user name has no "|", so that a subject such as https://idp.example|ann@corp.example stays readable.
+	plainUserinfo = `[^\s"/?#|:]*(?::[^\s"/?#]*)?`
+
+	// A password may have an unescaped "/", "?", or "#". A colon that doesn't begin a port gives it away.
+	unescapedUserinfo = `[^\s"/?#:@\[]*:(?:[0-9]*[^\s"/?#@0-9]|[/?#])[^\s"@]*`
+)
+
 var (
-	// The second alternative is for a password with an unescaped "/", "?", or "#". A colon that doesn't begin a port
-	// gives it away.
-	userinfo = regexp.MustCompile(`://([^\s"/?#]+|[^\s"/?#:@\[]*:(?:[0-9]*[^\s"/?#@0-9]|[/?#])[^\s"@]*)@`)
+	userinfo = regexp.MustCompile(`://(` + plainUserinfo + `|` + unescapedUserinfo + `)@`)
 	query    = regexp.MustCompile(`://[^\s"?#]*(?:\?([^\s"]+)|#([^\s"]*=[^\s"]*))`)
 
 	alreadyHidden = regexp.MustCompile(`^(hmac-sha256:[0-9a-f]{64}|\[redacted\])$`)

@@ -13,6 +13,8 @@ func TestRedact(t *testing.T) {
 		{"https://s@a.example", "https://X@a.example"},
 		{"postgres://bo:p@ss@db.example/x?password=s", "postgres://X@db.example/x?X"},
 		{"https://bo:a/b?c#d@a.example/x", "https://X@a.example/x"},
+		{"https://bo:p|a@ss@a.example/x", "https://X@a.example/x"},
+		{"https://bo@corp.example:s@a.example/x", "https://X@a.example/x"},
 		{"https://bo:/b@a.example/x", "https://X@a.example/x"},
 		{"https://a.example/#access_token=s", "https://a.example/#X"},
 		{"https://a.example/#/page?token=s", "https://a.example/#X"},
@@ -26,6 +28,7 @@ func TestRedact(t *testing.T) {
 		{text: "https://git.example:8443/o/r/ci.yml@refs/heads/main"},
 		{text: "https://[2001:db8::1]:8443/@ann"},
 		{text: "https://a.example/claims#role"},
+		{text: "https://idp.example|ann@corp.example"},
 		{text: "did you mean https://a.example? ask bo@a.example"},
 		{text: `{"iss":"https://a.example","sub":"bo@a.example"}`},
 	} {
