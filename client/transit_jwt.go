@@ -52,7 +52,10 @@ func quotedJSON(value any) (jsontext.Value, error) {
 		return jsontext.AppendQuote(nil, raw)
 	case json.RawMessage:
 		return jsontext.AppendQuote(nil, raw)
-	case jsontext.Value:
+	}
+
+	// This can't be a case of the switch, because Go 1.27 makes it the same type as json.RawMessage.
+	if raw, ok := value.(jsontext.Value); ok {
 		return jsontext.AppendQuote(nil, raw)
 	}
 
