@@ -16,8 +16,7 @@ import (
 // segment is the first segment of a node's log, which is closed and covered by a checkpoint.
 type segment struct {
 	*kmstest.Node
-	lines      [][]byte // what the node wrote
-	compressed []byte   // the file that the node made of them
+	lines [][]byte // what the node wrote
 }
 
 const segmentFile = "audit-00000000000000000001.log.gz"
@@ -33,19 +32,16 @@ func newSegment(t *testing.T) segment {
 		_, err := os.Stat(n.AuditPath("audit-00000000000000000001.log"))
 		return err != nil
 	})
-	var err error
-	s.compressed, err = os.ReadFile(n.AuditPath(segmentFile))
-	n.Succeeds(err)
+
+	// The archiver rewrites an intact segment whose index it suspects, which could undo the test's next edit.
+	// It can't while a directory has the name of its temporary file.
+	n.Succeeds(os.MkdirAll(n.AuditPath(".audit-archiving", "occupied"), 0o700))
 	return s
 }
 
 // write replaces the segment in one step. edit gets the true lines; that of seq 1 has index 0.
 func (s segment) write(edit func(lines [][]byte) [][]byte) {
 	content := bytes.Join(edit(slices.Clone(s.lines)), nil) // the reader goes by the content, not by the name
-	if bytes.Equal(content, bytes.Join(s.lines, nil)) {
-		// The archiver rewrites an intact segment that doesn't match its index, which could undo the next edit.
-		content = s.compressed
-	}
 	s.Succeeds(os.WriteFile(s.AuditPath("edited"), content, 0o600))
 	s.Succeeds(os.Rename(s.AuditPath("edited"), s.AuditPath(segmentFile)))
 }
