@@ -129,7 +129,7 @@ func checkSupported(name string, req *wire.QuotaRequest) error {
 	case req.Per.Value != "" && req.Per.Value != wire.QuotaPerSource && req.Per.Value != wire.QuotaPerToken && req.Per.Value != wire.QuotaPerApplication:
 		return errs.InField("per", errs.Rephrase(errs.BadRequest, "'per' must be source (each address, before authentication), token (each token, after it) or application (each application)"))
 	case req.Role.Value != "":
-		return unsupported("role", "quotas by role are not supported")
+		return unsupported("role", "quotas by role are not supported; to limit each service separately, set per=application")
 	case req.Inheritable.Value && strings.TrimSuffix(req.Path.Value, "*") != "":
 		return unsupported("inheritable", "inheritable applies to namespaces, which are not supported; omit it")
 	case req.GroupBy.Value != "" && (req.GroupBy.Value != "ip" || req.Per.Value == wire.QuotaPerToken || req.Per.Value == wire.QuotaPerApplication):

@@ -231,7 +231,7 @@ func (s *scheduleStats) collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "signet_snapshots_total", Help: "Scheduled backups that this node has saved."}, func() float64 { return float64(s.succeeded.Load()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "signet_snapshot_failures_total", Help: "Scheduled backups that failed on this node."}, func() float64 { return float64(s.failed.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_success_timestamp_seconds", Help: "When this node last saved a scheduled backup, or 0 if it has saved none since it started."}, func() float64 { return float64(s.lastTime.Load()) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_success_timestamp_seconds", Help: "When this node last saved a scheduled backup or found the last one still current, or 0 if it has done neither since it started."}, func() float64 { return float64(s.lastTime.Load()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_last_size_bytes", Help: "Size of the last scheduled backup."}, func() float64 { return float64(s.size.Load()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "signet_snapshot_too_long", Help: "1 if the state is too large to restore into the running cluster; a restore into an empty data directory still works."}, func() float64 {
 			if s.tooLong.Load() {

@@ -177,7 +177,7 @@ func checkBackups(backups *wire.ScheduledSnapshots, voters []string) result {
 func checkAuditRetention(setups []node.Answer[setupReport]) result {
 	return checkEveryNode(setups, func(r setupReport) bool { return r.AuditRetention },
 		"Every node has a retention rule.",
-		"Neither keep_for nor keep_size is set on %s. A full audit disk stops the node.")
+		"Neither keep_for nor keep_size is set on %s. A node with a full audit disk stops signing.")
 }
 
 func checkAutoUnseal(setups []node.Answer[setupReport]) result {

@@ -19,9 +19,10 @@ import (
 
 // AdoptionHelp is the paragraph about adoption in a command's help.
 const AdoptionHelp = `With --device and --device-key, Signet adopts an ECDSA, RSA, or Ed25519 key that
-stays in an HSM. This also requires the sudo capability on sys/devices/DEVICE.
-You can adopt each device key only once, and all later versions must be device
-keys too, so check your command with --dry-run first.`
+stays in a device, such as an HSM or AWS KMS. This also requires the sudo
+capability on sys/devices/DEVICE. You can adopt each device key only once, and
+all later versions must be device keys too, so check your command with --dry-run
+first.`
 
 // Adoption has the flags with which a command adopts a key from a device. Its fields go into the request.
 type Adoption struct {
@@ -37,7 +38,7 @@ type Adoption struct {
 // AddAdoptionFlags adds --device, --device-key, and --dry-run to cmd.
 func AddAdoptionFlags(c *cli.Env, cmd *cobra.Command, confirmer *cli.Confirmer) *Adoption {
 	a := &Adoption{env: c, cmd: cmd, confirmer: confirmer}
-	cmd.Flags().Var(cli.StringFlag{To: &a.Device}, "device", "adopt a key from the HSM with this `name`")
+	cmd.Flags().Var(cli.StringFlag{To: &a.Device}, "device", "adopt a key from the device with this `name`")
 	cmd.Flags().Var(cli.StringFlag{To: &a.Key}, "device-key", "with --device: the `label` of the key in the device")
 	cli.AddBoolFlag(cmd, &a.DryRun, "dry-run", "with --device: check and show the key without adopting it")
 	cli.Single(cmd, "device", "device-key")

@@ -16,7 +16,7 @@ const howToConfigure = "add a device block to each node's configuration, and res
 
 // NewCommand returns "signet device".
 func NewCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("device", "check the HSMs that store signing keys", newStatusCommand(c), newKeysCommand(c))
+	return cli.Group("device", "check the devices that store signing keys, such as HSMs", newStatusCommand(c), newKeysCommand(c))
 }
 
 func newStatusCommand(c *cli.Env) *cobra.Command {
@@ -56,7 +56,7 @@ name a device, it checks only that one, and exits with 1 if no node has it.`,
 			}
 		}
 		if len(list.Devices) == 0 {
-			c.Note("no node reports a device; to use an HSM, " + howToConfigure)
+			c.Note("no node reports a device; to use an HSM or AWS KMS, " + howToConfigure)
 			return c.Print(list, cli.Lines(nil))
 		}
 

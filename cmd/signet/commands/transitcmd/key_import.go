@@ -62,7 +62,7 @@ func readImportFile(
 
 func newKeyImportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import NAME FILE --type TYPE [--allow-rotation]", Short: "import an existing key (BYOK), or adopt one from an HSM",
+		Use: "import NAME FILE --type TYPE [--allow-rotation]", Short: "import an existing key (BYOK), or adopt one from a device",
 		Long: "Imports a key that was generated elsewhere.\n\n" + keyFileHelp + "\n\nThe types are:\n  " + strings.Join(keyTypes(), ", "),
 		Example: "  signet key import web web.pem --type ecdsa-p256\n  openssl pkcs8 -topk8 -nocrypt -in old.pem | signet key import web - --type rsa-2048\n" +
 			"  signet key import release --type rsa-3072 --device hsm --device-key signet-release-1",
@@ -124,7 +124,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 
 func newKeyImportVersionCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import-version NAME FILE", Short: "import a new version of a key, or adopt one from an HSM",
+		Use: "import-version NAME FILE", Short: "import a new version of a key, or adopt one from a device",
 		Long: `Imports a new version of an imported key, which signs and encrypts from then on.
 A key that Signet generated accepts only a device key, which moves it to an HSM.
 
