@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -228,12 +229,9 @@ func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name stri
 	return err
 }
 
-// revokesJWTsLevel is the first feature level at which deleting an application revokes its JWTs.
-const revokesJWTsLevel = 2
-
 // warnOfUnrevokedJWTs warns if deleting an application will leave its JWTs active.
 func warnOfUnrevokedJWTs(c *node.Call, name string) {
-	if c.View.Membership.Level < revokesJWTsLevel && c.View.Application(name) != nil {
+	if c.View.Membership.Level < feature.ApplicationDeletionRevokesJWTs && c.View.Application(name) != nil {
 		c.WarnMinor("the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
 	}
 }

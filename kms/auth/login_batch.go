@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -19,7 +20,7 @@ import (
 // writes only to use up the credentials or to activate the application.
 func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *mounts.Mount, l *Login, record authstate.Token, rec *audit.Record) (credential.Token, *authstate.Token, error) {
 	// An older node would reject a token that has a proof.
-	if l.BatchProof != nil && c.View.AtLevel(stored.Release07Level) {
+	if l.BatchProof != nil && c.View.AtLevel(feature.BatchTokenProofs) {
 		record.Proof = stored.SecretOf(l.BatchProof())
 	}
 

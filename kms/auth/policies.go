@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // legacyPolicyPath is Vault's predecessor of sys/policies/acl. As in Vault, a GET on it lists the
@@ -56,14 +56,14 @@ func (s *Service) writePolicy(ctx context.Context, c *node.Call, name, text stri
 		if err != nil {
 			return nil, errs.InField("policy", err)
 		}
-		if parsed.UsesWrapping() && c.View.Membership.Level < stored.VaultLevel { // older nodes would refuse every token with this policy
-			return nil, errs.Errorf(errs.ClusterLevel, "min_wrapping_ttl and max_wrapping_ttl need feature level %d of the cluster; upgrade every node first", stored.VaultLevel)
+		if parsed.UsesWrapping() && c.View.Membership.Level < feature.ResponseWrapping { // older nodes would refuse every token with this policy
+			return nil, errs.Errorf(errs.ClusterLevel, "min_wrapping_ttl and max_wrapping_ttl need feature level %d of the cluster; upgrade every node first", feature.ResponseWrapping)
 		}
-		if policy.HasJSONHeader(text) && c.View.Membership.Level < stored.Release07Level {
+		if policy.HasJSONHeader(text) && c.View.Membership.Level < feature.PolicyJSONComments {
 			return nil, errs.Errorf(errs.ClusterLevel, "a comment before a JSON policy needs feature level %d of the "+
-				"cluster; remove everything before the first {, or upgrade every node first", stored.Release07Level)
+				"cluster; remove everything before the first {, or upgrade every node first", feature.PolicyJSONComments)
 		}
-		if c.View.Membership.Level < asWrittenLevel {
+		if c.View.Membership.Level < feature.StoredAsWritten {
 			if text, err = policyForOlderNodes(c, parsed, text); err != nil {
 				return nil, err
 			}
@@ -80,11 +80,7 @@ func (s *Service) writePolicy(ctx context.Context, c *node.Call, name, text stri
 	return err
 }
 
-// asWrittenLevel is the first cluster feature level that stores policies and roles exactly as the
-// client sent them. At lower levels they are converted to a form that older nodes understand.
-const asWrittenLevel = 2
-
-// policyForOlderNodes rewrites a policy in the basic syntax that nodes below asWrittenLevel
+// policyForOlderNodes rewrites a policy in the basic syntax that nodes below feature.StoredAsWritten
 // understand. Those nodes would otherwise fail to parse the policy and reject every token that has
 // it. Error: errs.ClusterLevel if the rewritten text exceeds policy.MaxText.
 func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -145,7 +146,7 @@ func setAliasMetadata(c *node.Call, to *map[string]string, from wire.Map) error 
 
 // warnOfTokenType warns that a role's token_type is not stored until every node has been upgraded.
 func warnOfTokenType(c *node.Call, typ string) {
-	if typ != "" && c.View.Membership.Level < asWrittenLevel {
+	if typ != "" && c.View.Membership.Level < feature.StoredAsWritten {
 		c.WarnMinor("token_type is not stored until every node is upgraded; tokens are service tokens regardless")
 	}
 }

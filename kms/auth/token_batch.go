@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Refusals with Vault's texts.
@@ -136,14 +136,14 @@ func (r *TokenRequest) checkBatch(role *authstate.TokenRole) error {
 
 // checkBatchLevel returns errs.ClusterLevel until every node knows batch tokens.
 func checkBatchLevel(ctx context.Context, s *Service, c *node.Call) error {
-	if c.View.Membership.Level >= stored.VaultLevel {
+	if c.View.Membership.Level >= feature.BatchTokens {
 		return nil
 	}
 	if err := s.replica.AwaitLevel(ctx, &authstate.LoginBatch{}); err != nil {
 		return fmt.Errorf("batch tokens are not available yet: %w", err)
 	}
 	// The level has risen since the request began.
-	return errs.Stale(errs.Errorf(errs.ClusterLevel, "batch tokens need cluster feature level %d; upgrade every node first", stored.VaultLevel))
+	return errs.Stale(errs.Errorf(errs.ClusterLevel, "batch tokens need cluster feature level %d; upgrade every node first", feature.BatchTokens))
 }
 
 // noteBatchToken adds a new batch token to the fields of an audit record. The record is the only

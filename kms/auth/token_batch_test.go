@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 func batchRequest() auth.TokenRequest {
@@ -79,7 +79,7 @@ func TestBatchTokensNeedTheirLevel(t *testing.T) {
 	token, _ := n.Token(batchRequest())
 	older := func(c *node.Call) *node.Call {
 		st := *c.View.State
-		st.Membership.Level = stored.VaultLevel - 1
+		st.Membership.Level = feature.BatchTokens - 1
 		c.View = c.View.WithState(&st)
 		return c
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -69,7 +69,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		before = iv.key
 		cmd := &issuerstate.CompromiseVersion{Issuer: name, Number: v.Number}
 		if v.MayReportLeak() {
-			return cmd, s.node.Replica.AwaitFeatureLevel(ctx, stored.Release08Level)
+			return cmd, s.node.Replica.AwaitFeatureLevel(ctx, feature.DestroyedVersionLeaks)
 		}
 		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 && !iv.key.OnDevice() {
 			if cmd.Next, _, err = s.nextVersion(ctx, c, a, iv, iv.specOf(iv.current()), nil); err != nil {

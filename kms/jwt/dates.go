@@ -20,8 +20,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // dating says how the tokens of one request are dated.
@@ -48,7 +48,7 @@ func (s *Service) dateNow(c *node.Call) (dating, error) {
 	case reading.NeedsLevel:
 		return dating{}, errs.Errorf(errs.ClusterLevel, "can't issue a JWT, because the cluster's time is %s ahead "+
 			"of the clock; upgrade all nodes, so that the cluster reaches feature level %d",
-			time.Duration(reading.Lag), stored.Release08Level)
+			time.Duration(reading.Lag), feature.TimeAhead)
 	case reading.Ahead != st.Ahead:
 		if st, err = s.recordDistance(); err != nil {
 			return dating{}, err

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -152,7 +153,7 @@ func (s *Service) newIssuer(
 	}
 	switch {
 	case outbound:
-		err = cmp.Or(checkFormerIssuer(r.Issuer.Value), set.checkOutbound(), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+		err = cmp.Or(checkFormerIssuer(r.Issuer.Value), set.checkOutbound(), s.replica.AwaitFeatureLevel(ctx, feature.OutboundIssuers))
 	case hasFormerSigner(r.Import):
 		err = checkFormerIssuer(r.Issuer.Value)
 	default:

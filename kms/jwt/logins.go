@@ -14,10 +14,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // findLogins builds the revocations that end a user's logins with a given sid or id. One session of a login
@@ -75,7 +75,7 @@ func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
 // Vouched reports whether a refresh token is useless to a thief, and all nodes know what follows from that: see
 // grant.Turn.Vouched.
 func Vouched(c *node.Call, client *grant.Client, t *credential.GrantToken) bool {
-	return client.Vouches(t.VouchingKey()) && c.View.Membership.Level >= stored.TokensLevel
+	return client.Vouches(t.VouchingKey()) && c.View.Membership.Level >= feature.VouchedRefresh
 }
 
 // introspectRefreshToken describes a refresh token of the calling client that would work now (RFC 7662,

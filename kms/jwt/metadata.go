@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -30,7 +30,7 @@ func offerOf(st *state.State, issuer string) (o offer) {
 			o.authMethods = append(o.authMethods, grant.SecretBasic, grant.SecretPost)
 		}
 	}
-	return offer{sortedSet(o.grantTypes), sortedSet(o.authMethods), st.Membership.Level >= stored.GrantLevel, o.dpop}
+	return offer{sortedSet(o.grantTypes), sortedSet(o.authMethods), st.Membership.Level >= feature.OAuth, o.dpop}
 }
 
 func sortedSet(list []string) []string {

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -116,7 +117,7 @@ func (s *Service) rotateCommand(
 	spec, err := iv.requestedSpec(req)
 	if err == nil && !spec.sameKind(iv.specOf(iv.current())) {
 		a.Note("former_alg", string(iv.CurrentAlg()))
-		err = cmp.Or(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+		err = cmp.Or(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, feature.AlgorithmPerVersion))
 	}
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -237,7 +237,7 @@ func (s *Service) newMember(list *raftstore.MemberList, t *clusterstate.JoinToke
 		m.RejoinIndex = old.RejoinIndex
 		return m, nil
 	}
-	if old != nil && list.Level >= stored.PlatformLevel {
+	if old != nil && list.Level >= feature.StandingJoinTokens {
 		m.RejoinIndex = s.store.Indexes().Applied
 		if old.Awaited && t.Standing() {
 			m.Suffrage = old.Suffrage
@@ -250,13 +250,10 @@ func (s *Service) newMember(list *raftstore.MemberList, t *clusterstate.JoinToke
 	return m, nil
 }
 
-// rejoinedLevel is the feature level from which a member list may have Member.Rejoined.
-const rejoinedLevel = 7
-
 // rejoined returns the Member.Rejoined of a node that is admitted now.
 func rejoined(list *raftstore.MemberList, nodeID string, now int64) int64 {
 	switch old := list.Member(nodeID); {
-	case old == nil || list.Level < rejoinedLevel:
+	case old == nil || list.Level < feature.RejoinedMembers:
 		return 0
 	case !old.Removed:
 		return old.Rejoined // a repeated join

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -76,8 +76,8 @@ func (s *Service) FirstJoinToken(nodes []string) (*clusterstate.JoinToken, error
 	case !slices.Contains(nodes, self):
 		return nil, fmt.Errorf("%w: join_nodes must list this node too, so that it can rejoin if it loses its disk: "+
 			"its node_id is %s", errs.BadRequest, self)
-	case machine.BuildLevel() < stored.PlatformLevel:
-		return nil, errs.Errorf(errs.ClusterLevel, "a standing join token needs feature level %d", stored.PlatformLevel)
+	case machine.BuildLevel() < feature.StandingJoinTokens:
+		return nil, errs.Errorf(errs.ClusterLevel, "a standing join token needs feature level %d", feature.StandingJoinTokens)
 	}
 	t.Maker = "init"
 	return &t, nil

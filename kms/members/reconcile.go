@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -31,10 +31,10 @@ func (s *Service) membershipCommand(next *raftstore.MemberList, change clusterst
 		return !m.Removed && (after == nil || after.Removed || after.Incarnation != m.Incarnation)
 	}
 	change.Version = next.Version
-	change.Departure = next.Level >= clusterstate.DepartureLevel && (next.Epoch != current.Epoch || slices.ContainsFunc(current.Members, departs))
+	change.Departure = next.Level >= feature.Departures && (next.Epoch != current.Epoch || slices.ContainsFunc(current.Members, departs))
 	dismissed := func(m *raftstore.Member) bool { return m != nil && m.Removed && !m.Awaited }
 	for _, m := range current.Members {
-		if next.Level >= stored.PlatformLevel && !dismissed(&m) && dismissed(next.Member(m.NodeID)) {
+		if next.Level >= feature.StandingJoinTokens && !dismissed(&m) && dismissed(next.Member(m.NodeID)) {
 			change.Dismissed = append(change.Dismissed, m.NodeID)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -65,7 +66,7 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 // mayClaim reports whether a request to enable a mount of the given type succeeds although m is there.
 func mayClaim(c *node.Call, r Ref, m *mounts.Mount, typ string) bool {
 	return m != system && m.Type == typ && !c.View.MountUsed(m) &&
-		c.View.Membership.Level >= stored.VaultLevel && (r.Kind != AuthMethods || maySudo(c))
+		c.View.Membership.Level >= feature.Mounts && (r.Kind != AuthMethods || maySudo(c))
 }
 
 func inUse(m *mounts.Mount) error {

@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Limits on a mount's settings.
@@ -133,7 +133,7 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 	list("audit_non_hmac_response_keys", req.AuditNonHMACResponseKeys, &lists.AuditNonHMACResponseKeys)
 	list("passthrough_request_headers", req.PassthroughRequestHeaders, &lists.PassthroughRequestHeaders)
 	newer := len(lists.AllowedManagedKeys) + len(lists.DelegatedAuthAccessors)
-	if newer != 0 && c.View.Membership.Level < stored.Release06Level { // an older node would drop them at its next write
+	if newer != 0 && c.View.Membership.Level < feature.ManagedKeyLists { // an older node would drop them at its next write
 		return errs.Errorf(errs.ClusterLevel,
 			"allowed_managed_keys and delegated_auth_accessors can't be stored until every node is upgraded")
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestNewerListsNeedTheirLevel(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64]error{stored.Release06Level - 1: errs.ClusterLevel, stored.Release06Level: nil} {
+	for level, want := range map[uint64]error{feature.ManagedKeyLists - 1: errs.ClusterLevel, feature.ManagedKeyLists: nil} {
 		for _, req := range []wire.MountSettings{{AllowedManagedKeys: []string{"a"}}, {DelegatedAuthAccessors: []string{"a"}}} {
 			c := &node.Call{View: &replica.View{State: &state.State{}}}
 			c.View.Membership.Level = level

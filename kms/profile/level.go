@@ -7,14 +7,12 @@ import (
 
 	"github.com/signet-kms/signet/client/rawjson"
 	"github.com/signet-kms/signet/kms/settings"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // Levels maps each member of a definition, such as "claims.allowed", to the feature level from which
 // every node knows it. A node cannot sign with a stored profile that has a member it does not know.
 type Levels map[string]uint64
-
-// omitTargetsLevel is the feature level from which omit may have sub and aud.
-const omitTargetsLevel = 11
 
 // MemberLevels returns the levels of all members, from the level tags of [Profile].
 func MemberLevels() Levels {
@@ -45,7 +43,7 @@ func (l Levels) below(prefix string, object []byte) (level uint64) {
 		need, isMember := l[name] // names inside forced claims, a schema or a JWK are not members
 		if name == "omit" {
 			if omitted, _ := rawjson.Texts(value); slices.ContainsFunc(omitted, isTarget) {
-				need = max(need, omitTargetsLevel)
+				need = max(need, feature.OmittedSubAndAud)
 			}
 		}
 		if level = max(level, need); isMember && value[0] == '{' {

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 const recipe = `see "To add a profile field" in kms/profile/DESIGN.md`
@@ -89,7 +90,7 @@ func only(all Levels, name string) Levels {
 func TestGoldenDefinitions(t *testing.T) {
 	t.Parallel()
 	unused := slices.Concat(EncryptionAlgs(), EncryptionEncs())
-	for _, level := range slices.Compact(append(slices.Sorted(maps.Values(MemberLevels())), omitTargetsLevel)) {
+	for _, level := range slices.Compact(append(slices.Sorted(maps.Values(MemberLevels())), feature.OmittedSubAndAud)) {
 		for _, definition := range golden(t, level) {
 			p := parsedProfile(t, string(definition))
 			if e := rules(t, p).Encryption(); e != nil {

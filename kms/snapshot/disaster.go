@@ -18,9 +18,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
@@ -144,7 +144,7 @@ func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error
 	}
 	m := t.file.Meta
 	lastChange := r.meta.Index
-	if r.membership.Level >= auditstate.Level && m.CommandEpoch == r.meta.CommandEpoch {
+	if r.membership.Level >= feature.AuditTrees && m.CommandEpoch == r.meta.CommandEpoch {
 		lastChange = 0 // only checkpoints may lie between the two, which the state shows once it is decrypted
 	}
 	if err := t.checkAge(r.meta, lastChange); err != nil {

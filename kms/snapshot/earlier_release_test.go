@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/snapshot"
-	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -47,7 +47,7 @@ func TestRebuildFromTheFilesOfLevel6(t *testing.T) {
 
 	members, err := n.Core.Machine.Membership()
 	n.Succeeds(err)
-	if members.Level < keystate.LostLevel {
+	if members.Level < feature.LostKeys {
 		t.Errorf("the membership record has feature level %d", members.Level)
 	}
 	_, err = n.Snapshot.RestoreBackup(t.Context(), n.RootCall("sys/storage/raft/snapshot-force"), bytes.NewReader(file("later.snapshot")), snapshot.RestoreOptions{Force: true})

@@ -6,8 +6,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func setPinnedRule() *approval.SetRule {
@@ -109,7 +109,7 @@ func TestApprovalCommandsDuringAnUpgrade(t *testing.T) {
 		{useWithToken("first"), useApproval("d")},
 		{setPinnedRule(), setPinnedRule()}, // it has to wait for the new level
 	} {
-		if diff := cmp.Diff(test.want, At(test.given, stored.Release06Level)); diff != "" {
+		if diff := cmp.Diff(test.want, At(test.given, feature.ApprovalBinding-1)); diff != "" {
 			t.Errorf("%T at the older level (-want +got):\n%s", test.given, diff)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -237,7 +238,7 @@ func TestApprovalRuleSurvivesRestores(t *testing.T) {
 		return s
 	}
 	older := *noRule
-	older.Membership.Level = stored.TokensLevel
+	older.Membership.Level = feature.Approvals - 1
 	for name, s := range map[string]*State{
 		"a backup without the rule":            merged(m.s, noRule),
 		"a backup with a weaker rule":          merged(m.s, weaker),
@@ -252,7 +253,7 @@ func TestApprovalRuleSurvivesRestores(t *testing.T) {
 		"a second disaster recovery":           recovered(noRule, recovered(noKey, m.s)),
 	} {
 		rule := reread(t, s).Approvals.Rule(testMount, "k")
-		if s.Key(testMount, "k") == nil || rule == nil || !rule.Equal(setRule(2).Rule) || s.Membership.Level < stored.Release06Level {
+		if s.Key(testMount, "k") == nil || rule == nil || !rule.Equal(setRule(2).Rule) || s.Membership.Level < feature.Approvals {
 			t.Errorf("%s: the rule is %+v at level %d", name, rule, s.Membership.Level)
 		}
 	}

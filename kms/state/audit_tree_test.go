@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -273,7 +274,7 @@ func TestRepairsAreMergedAndBounded(t *testing.T) {
 	if r := m.s.Trees.ByID("log").Findings[0].Repaired; len(r.Seqs) != 16 || !r.Covers(auditstate.Seqs{From: 250, To: 250}) {
 		t.Errorf("after many repairs: %+v", r)
 	}
-	if c := repair(1, 1, 1); LevelOf(c) != 11 || LevelOf(At(c, 10)) != auditstate.Level {
+	if c := repair(1, 1, 1); LevelOf(c) != 11 || LevelOf(At(c, 10)) != feature.AuditTrees {
 		t.Error("a repair must not reach a member below feature level 11")
 	}
 	for _, c := range []*auditstate.AddFindings{repair(1, 0, 1), repair(1, 2, 1), {Repairs: make([]auditstate.Repaired, 1)}} {

@@ -6,16 +6,18 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // OnlyAdds reports whether an applied command created a policy, role or application that replaces and outranks no other
 // record. Such a command need not wait until all nodes have applied it, because a node catches up before it relies on the
-// absence of such a record. Nodes do that from stored.Release06Level on. after is the state that the command produced.
+// absence of such a record. Nodes do that from feature.CreationsSkipBarrier on. after is the state that the
+// command produced.
 //
 // A duplicate never qualifies: the original may have been an update whose revocation barrier did not finish.
 func OnlyAdds(c Command, result any, after *State) bool {
-	if _, again := result.(Replay); again || after.Membership.Level < stored.Release06Level {
+	if _, again := result.(Replay); again || after.Membership.Level < feature.CreationsSkipBarrier {
 		return false
 	}
 	switch c := c.(type) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -119,12 +120,12 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 	for _, c := range basedCommands() {
 		cmd := c.make(stored.BasedOn(&authstate.Quota{}))
 		withBasis[reflect.TypeOf(cmd)] = true
-		level := stored.BasisLevel
+		level := feature.Basis
 		switch cmd.(type) {
 		case *ConfigMount, *keystate.DeleteKey, *issuerstate.DeleteIssuer:
-			level = stored.MountBasisLevel
+			level = feature.MountBasis
 		case *issuerstate.RotateIssuer, *keystate.RotateKey:
-			level = stored.RotationBasisLevel
+			level = feature.RotationBasis
 		}
 		if got := LevelOf(cmd); got != level {
 			t.Errorf("%T with a basis needs level %d", cmd, got)
@@ -141,7 +142,7 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 		}
 	}
 	for k := KindGenesis; k < 1000; k++ {
-		if c, known := newCommand(k); known && kinds[k].level < stored.VaultLevel && reflect.ValueOf(c).Elem().FieldByName("Basis").IsValid() != withBasis[reflect.TypeOf(c)] {
+		if c, known := newCommand(k); known && kinds[k].level < feature.Mounts && reflect.ValueOf(c).Elem().FieldByName("Basis").IsValid() != withBasis[reflect.TypeOf(c)] {
 			t.Errorf("%T has a basis, and no test", c)
 		}
 	}
@@ -177,11 +178,11 @@ func TestOlderMembersGetRolesInTheOldForm(t *testing.T) {
 		TokenSettings: authstate.TokenSettings{Policies: []string{"Dev"}, TokenType: "service"},
 	}}
 	for _, c := range []Command{typed, &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r", TokenType: "service"}}} {
-		if LevelOf(c) != stored.BasisLevel || LevelOf(At(c, stored.BasisLevel-1)) >= stored.BasisLevel {
-			t.Errorf("%T needs level %d, and %d in the old form", c, LevelOf(c), LevelOf(At(c, stored.BasisLevel-1)))
+		if LevelOf(c) != feature.Basis || LevelOf(At(c, feature.Basis-1)) >= feature.Basis {
+			t.Errorf("%T needs level %d, and %d in the old form", c, LevelOf(c), LevelOf(At(c, feature.Basis-1)))
 		}
 	}
-	if old := At(typed, stored.BasisLevel-1).(*authstate.PutAppRole).Role; old.Policies[0] != "dev" || typed.Role.Policies[0] != "Dev" {
+	if old := At(typed, feature.Basis-1).(*authstate.PutAppRole).Role; old.Policies[0] != "dev" || typed.Role.Policies[0] != "Dev" {
 		t.Errorf("%+v of %+v", old, typed.Role)
 	}
 	if got := typed.Role.LoginPolicies(nil); !reflect.DeepEqual(got, []string{"default", "dev"}) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // withBatchCaller returns a batch token of the application shop, whose parent has a parent.
@@ -120,7 +120,7 @@ func TestBatchRolesAreNeverDowngraded(t *testing.T) {
 		&authstate.PutTokenRole{Role: authstate.TokenRole{TokenType: authstate.BatchType}},
 		&authstate.PutTokenRole{Role: authstate.TokenRole{TokenType: authstate.DefaultBatch}},
 	} {
-		if got := LevelOf(At(c, stored.VaultLevel-1)); got != stored.VaultLevel {
+		if got := LevelOf(At(c, feature.BatchTokens-1)); got != feature.BatchTokens {
 			t.Errorf("%+v needs level %d", c, got)
 		}
 	}

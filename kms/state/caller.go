@@ -2,9 +2,9 @@ package state
 
 import (
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // CheckCaller checks that the token that authorized a command is still valid (invariant 7: a command has no effect if
@@ -94,7 +94,7 @@ func (s *State) BatchAlive(b *authstate.Batch, now int64) bool { return s.batchA
 // Apply passes false for rejectOrphanedSessions, because old logs must replay with the same result.
 func (s *State) batchAlive(b *authstate.Batch, now int64, rejectOrphanedSessions bool) bool {
 	expired := now >= b.Expire
-	unsupported := s.Membership.Level < stored.VaultLevel
+	unsupported := s.Membership.Level < feature.BatchTokens
 	restoredSince := b.Generation != s.Generation || b.Recovered != s.recovered()
 	if expired || unsupported || restoredSince {
 		return false

@@ -7,9 +7,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A command is refused once its caller's token is revoked. Without that check, the command in this
@@ -206,7 +206,7 @@ func TestCheckCaller(t *testing.T) {
 	t.Parallel()
 	s := New()
 	s.Time = 100
-	s.Membership.Level = stored.VaultLevel
+	s.Membership.Level = feature.BatchTokens
 
 	applications := btree.Edit(new(btree.Batch), &s.ApplicationTree)
 	applications.Insert([]byte("shop"), &authstate.Application{})

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -22,14 +23,14 @@ func (c *DeleteApplication) Apply(tx *txn) error {
 		return stateerr.ErrApplicationIsClient
 	}
 	existed := tx.auth.RemoveApplication(c.Name)
-	if tx.AtLevel(2) {
+	if tx.AtLevel(feature.ApplicationDeletionRevokesJWTs) {
 		if !existed {
 			tx.Result = 0 // zero tokens were removed: none can belong to an application that does not exist
 			return nil
 		}
 		tx.issuers.RevokeApplicationJWTs(c.Name, tx.issuers.IssuedBefore(c.Dated)+issuerstate.RetirementLag)
 	}
-	if tx.AtLevel(stored.VaultLevel) {
+	if tx.AtLevel(feature.BatchTokens) {
 		// Batch tokens know their application by its creation time. Replicated time stands still while it is
 		// ahead of the leader's clock, so make sure that a new application of this name gets a later one.
 		tx.Time++
@@ -45,7 +46,9 @@ func (c *DeleteApplication) DatedUntil(seconds int64) Command {
 	return &next
 }
 
-func (c *DeleteApplication) MinLevel() uint64 { return stored.LevelIf(c.Dated != 0, 2) }
+func (c *DeleteApplication) MinLevel() uint64 {
+	return stored.LevelIf(c.Dated != 0, feature.DatedRevocations)
+}
 
 func (c *DeleteApplication) Downgrade(uint64) Command { return c.DatedUntil(0) }
 

@@ -3,6 +3,7 @@ package state
 import (
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -22,7 +23,7 @@ type Genesis struct {
 }
 
 func (c *Genesis) MinLevel() uint64 {
-	return stored.LevelIf(c.JoinToken != nil || len(c.CAKey) > 0, stored.PlatformLevel)
+	return stored.LevelIf(c.JoinToken != nil || len(c.CAKey) > 0, feature.StandingJoinTokens)
 }
 
 // Downgrade drops nothing: the only member of a new cluster knows what it has written.
@@ -67,10 +68,10 @@ func (c *SetClusterLevel) Apply(tx *txn) error {
 	}
 	from := m.Level
 	m.Version, m.Level = c.Version, c.Level
-	if from < stored.VaultLevel {
+	if from < feature.AllCompromisedKeysBanned {
 		tx.keys.BanCompromisedKeys(tx.next.VersionTree.Root())
 	}
-	if tx.AtLevel(3) {
+	if tx.AtLevel(feature.RepairsWhenLevelRises) {
 		tx.auth.EndRenewalsOfDeletedRoles()
 		tx.issuers.ExtendRevokedBeforeForImports()
 	}

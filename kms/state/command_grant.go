@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
@@ -8,18 +9,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// clientBasisLevel is the feature level that introduced grant.Ref.ClientUpdated.
-const clientBasisLevel uint64 = 7
-
-func refLevel(r *grant.Ref) uint64 { return stored.LevelIf(r.ClientUpdated != 0, clientBasisLevel) }
+func refLevel(r *grant.Ref) uint64 { return stored.LevelIf(r.ClientUpdated != 0, feature.ClientBasis) }
 
 // termsLevel keeps large rights from older members. Downgrade cannot drop them, so the command is refused.
 func termsLevel(t *grant.Terms) uint64 {
-	return max(refLevel(&t.Ref), stored.LevelIf(len(t.Rights) > grant.OldMaxRights, stored.TokensLevel))
+	return max(refLevel(&t.Ref), stored.LevelIf(len(t.Rights) > grant.OldMaxRights, feature.LargeGrants))
 }
 
 func downgradeRef(r *grant.Ref, level uint64) {
-	if level < clientBasisLevel {
+	if level < feature.ClientBasis {
 		r.ClientUpdated = 0
 	}
 }
@@ -50,7 +48,8 @@ func (c *PutClient) Apply(tx *txn) error {
 }
 
 func (c *PutClient) MinLevel() uint64 {
-	return max(stored.LevelIf(c.Client.DPoP, stored.TokensLevel), stored.LevelIf(c.Client.NonceWithoutPKCE, stored.Release06Level))
+	return max(stored.LevelIf(c.Client.DPoP, feature.DPoP),
+		stored.LevelIf(c.Client.NonceWithoutPKCE, feature.NonceWithoutPKCE))
 }
 
 // Downgrade keeps every setting, so that the write is refused instead of, say, leaving the client's tokens unbound.
@@ -89,7 +88,7 @@ func (c *AddConsent) Apply(tx *txn) error {
 func (c *AddConsent) ReplayResult(tx *txn) any { return c.replaying(tx).ConsentAgain(&c.Consent) }
 
 func (c *AddConsent) MinLevel() uint64 {
-	return max(termsLevel(&c.Terms), stored.LevelIf(c.SID != "", stored.TokensLevel))
+	return max(termsLevel(&c.Terms), stored.LevelIf(c.SID != "", feature.IDTokens))
 }
 
 func (c *AddConsent) Downgrade(level uint64) Command {
@@ -144,7 +143,7 @@ func (c *TurnRefresh) Apply(tx *txn) error {
 func (c *TurnRefresh) ReplayResult(tx *txn) any { return c.replaying(tx).TurnAgain(&c.Turn) }
 
 func (c *TurnRefresh) MinLevel() uint64 {
-	return max(refLevel(&c.Ref), stored.LevelIf(c.Vouched, stored.TokensLevel))
+	return max(refLevel(&c.Ref), stored.LevelIf(c.Vouched, feature.VouchedRefresh))
 }
 
 func (c *TurnRefresh) Downgrade(level uint64) Command {

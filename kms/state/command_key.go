@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -44,7 +45,9 @@ type SetVersionState struct {
 	Replace bool `codec:"r,omitempty"`
 }
 
-func (c *SetVersionState) MinLevel() uint64 { return stored.LevelIf(c.Replace, stored.Release06Level) }
+func (c *SetVersionState) MinLevel() uint64 {
+	return stored.LevelIf(c.Replace, feature.VersionReplacement)
+}
 
 func (c *SetVersionState) Downgrade(uint64) stored.Command { d := *c; d.Replace = false; return &d }
 
@@ -62,7 +65,7 @@ func (c *SetVersionState) Apply(tx *txn) error {
 	}
 
 	reportsLeak := c.State == keystate.Compromised && v.MayReportLeak()
-	if reportsLeak && tx.AtLevel(stored.Release08Level) {
+	if reportsLeak && tx.AtLevel(feature.DestroyedVersionLeaks) {
 		tx.keys.ReportLeak(v)
 	} else if err := k.CheckMove(v, c.State); err != nil {
 		return err

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // keyBackup returns the backup of a key with the versions first to latest.
@@ -69,7 +69,7 @@ func TestAmendedVersionsSurviveRestores(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	create := publicOnlyKey("k")
-	if LevelOf(create) != stored.VaultLevel || LevelOf(&keystate.RotateKey{Version: create.Version}) != stored.VaultLevel {
+	if LevelOf(create) != feature.VaultTransit || LevelOf(&keystate.RotateKey{Version: create.Version}) != feature.VaultTransit {
 		t.Error("a public-only version is proposed to nodes that do not know it")
 	}
 	m.ok(create)
@@ -133,7 +133,7 @@ func TestPublicKeyProvesNoRestore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			create, c := publicOnlyKey("k"), &keystate.RestoreKey{Backup: publicBackup("k", 1), Force: true}
 			create.Key.DeletionAllowed = true
-			m, old := raised(t), AtLevel(t, stored.VaultLevel)
+			m, old := raised(t), AtLevel(t, feature.VaultTransit)
 			m.ok(create)
 			m.ok(c)
 			change(&c.Backup)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -58,7 +59,7 @@ func (c *ConfigMount) Apply(tx *txn) error {
 }
 
 func (c *ConfigMount) MinLevel() uint64 {
-	return max(stored.LevelIf(c.Sum != nil, stored.MountBasisLevel), stored.LevelIf(c.Upsert != nil, stored.VaultLevel))
+	return max(stored.LevelIf(c.Sum != nil, feature.MountBasis), stored.LevelIf(c.Upsert != nil, feature.VaultTransit))
 }
 
 func (c *ConfigMount) Downgrade(uint64) Command { d := *c; d.Basis = stored.Basis{}; return &d }
@@ -78,7 +79,7 @@ func (c *PutMount) Validate() error {
 }
 
 func (c *PutMount) MinLevel() uint64 {
-	return stored.LevelIf(c.Mount.IsExternal(), stored.PlatformLevel)
+	return stored.LevelIf(c.Mount.IsExternal(), feature.ExternalAuth)
 }
 
 // Downgrade changes nothing, so an external method is refused until every member knows it.
@@ -210,9 +211,6 @@ func deleteMount(tx *txn, old *mounts.Mount, grace int64) {
 	}
 	tx.auth.RemoveExternal(&m)
 }
-
-// MountCheckLevel is the feature level that introduced Numbered.Mount.
-const MountCheckLevel uint64 = 7
 
 // MountBasis returns the value of Numbered.Mount for a request that resolved m: the record's hash,
 // followed by its UUID.

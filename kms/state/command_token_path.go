@@ -8,9 +8,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// revokePathLevel is the feature level that introduced RevokePath.
-const revokePathLevel uint64 = 8
-
 // RevokePath removes the tokens that were issued at or below a path, with their descendants, and ends the
 // batch tokens of the logins there. Result: int, the number of tokens removed.
 type RevokePath struct {

@@ -3,14 +3,11 @@ package state
 import (
 	"errors"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
-
-// wrappedShareLevel is the feature level from which each token has a share of its owner's wrapped
-// responses, and those of ended tokens give way.
-const wrappedShareLevel = 7
 
 // PutWrapped stores a wrapped response. Result: the []*wrapped.Entry that were dropped to make room, or
 // nil.
@@ -21,7 +18,7 @@ type PutWrapped struct {
 
 func (c *PutWrapped) Apply(tx *txn) error {
 	var ended wrapped.Ended
-	if tx.AtLevel(wrappedShareLevel) {
+	if tx.AtLevel(feature.WrappedShares) {
 		ended = tx.next.callerEnded
 	}
 	dropped, err := tx.wrapped.Put(new(c.Entry), c.Replaces, tx.Time, ended)
@@ -39,14 +36,14 @@ func (s *State) callerEnded(caller []byte) bool {
 // stateerr.ErrWrappedByCaller or stateerr.ErrWrappedFull.
 func (s *State) CheckWrappedRoom(owner string, maker []byte) error {
 	var ended wrapped.Ended
-	if s.Membership.Level >= wrappedShareLevel {
+	if s.Membership.Level >= feature.WrappedShares {
 		ended = s.callerEnded
 	}
 	return s.Wrapped.CheckRoom(owner, maker, ended)
 }
 
 func (c *PutWrapped) MinLevel() uint64 {
-	return stored.LevelIf(len(c.Entry.Maker) != 0, wrappedShareLevel)
+	return stored.LevelIf(len(c.Entry.Maker) != 0, feature.WrappedShares)
 }
 
 func (c *PutWrapped) Downgrade(uint64) Command {

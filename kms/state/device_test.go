@@ -6,11 +6,11 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // inSoftware returns an imported version. The argument key serves as both its public key and its kid.
@@ -228,8 +228,8 @@ func TestDeviceFieldsAreNeverDropped(t *testing.T) {
 	t.Parallel()
 	v := inDevice("k", 1, "a")
 	for _, c := range []Command{keyFrom(v), issuerFrom(v), rotateKeyTo(v), rotateIssuerTo(v), askToAdopt("a", "a")} {
-		if got := LevelOf(At(c, stored.Release06Level)); got != stored.Release07Level {
-			t.Errorf("%T needs level %d after a downgrade, want %d", c, got, stored.Release07Level)
+		if got := LevelOf(At(c, feature.DeviceKeys-1)); got != feature.DeviceKeys {
+			t.Errorf("%T needs level %d after a downgrade, want %d", c, got, feature.DeviceKeys)
 		}
 	}
 }

@@ -2,8 +2,8 @@ package state
 
 import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
@@ -13,7 +13,7 @@ func (b *restorer) applyDeviceHistory(t *tombstone.Set) {
 	s := &b.tx.next
 	for _, history := range t.Keys {
 		if history.DeviceSince != 0 {
-			b.needsLevel = max(b.needsLevel, stored.Release07Level)
+			b.needsLevel = max(b.needsLevel, feature.DeviceKeys)
 			b.recoverMove(history.Mount, history.Name, history.DeviceSince)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -44,7 +45,7 @@ const indexStep = 1_000_000_000
 // DisasterRestore performs a disaster-recovery restore: it builds the initial state for an empty
 // data directory from a backup. It applies the tombstones, suspends every usable key version, and
 // replaces all credentials with r.Root. If keys or versions are lost, the state has at least
-// LostLevel. It does not modify backup. Errors: ErrOlderTombstones, *stateerr.Corruption.
+// feature.LostKeys. It does not modify backup. Errors: ErrOlderTombstones, *stateerr.Corruption.
 func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusterstate.DisasterReport, error) {
 	known := Position{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
 	if r.Tombstones != nil {
@@ -178,7 +179,7 @@ func (b *restorer) raiseLevel() error {
 	m := &b.tx.next.Membership
 	level := b.needsLevel
 	if b.report.Lost+b.report.LostVersions != 0 {
-		level = max(level, keystate.LostLevel)
+		level = max(level, feature.LostKeys)
 	}
 	if m.Level >= level {
 		return nil

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
@@ -37,7 +37,7 @@ func (b *restorer) revokeOpenPGP(t *tombstone.Set) {
 		if !id.OpenPGPRevoked {
 			continue
 		}
-		b.needsLevel = stored.Release06Level
+		b.needsLevel = feature.OpenPGP
 		if old := b.tx.next.Version(id.Mount, id.Name, id.Number); old != nil {
 			v := *old
 			v.OpenPGP = v.OpenPGP.AsRevoked()
@@ -53,7 +53,7 @@ func (b *restorer) applyApprovalRules(t *tombstone.Set) {
 			rule := *k.Approval
 			rule.Mount, rule.Key = k.Mount, k.Name
 			b.tx.approvals.PutRule(rule)
-			b.needsLevel = stored.Release06Level
+			b.needsLevel = feature.Approvals
 		}
 	}
 }
@@ -200,7 +200,7 @@ func (b *restorer) placeholders(l *tombstone.Key, first uint32, t *tombstone.Set
 func (b *restorer) applyMounts(t *tombstone.Set) {
 	tx := b.tx
 	deleted := map[string]int64{} // mount's UUID → its deletion time, or 0 if it is enabled
-	// Tombstones from below LostLevel list no mounts. A disabled one has no key in use, and has the
+	// Tombstones from below feature.LostKeys list no mounts. A disabled one has no key in use, and has the
 	// deletion time of its last keys.
 	for _, l := range t.Keys {
 		if m := tx.next.mounts.Find(l.Mount); m != nil && m.Deleted != 0 {

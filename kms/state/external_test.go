@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -123,8 +124,8 @@ func TestNarrowingWriteEndsOnlyUnprovenRenewals(t *testing.T) {
 		m := withExternalRole(t)
 		unproven, ofOtherRole := m.externalLogin("unproven"), m.externalLogin("of other role")
 		unproven.Proof, ofOtherRole.Proof, ofOtherRole.Token.Meta[authstate.LoginRole] = nil, nil, "other"
-		older := At(write, stored.Release06Level-1)
-		if LevelOf(write) != stored.Release06Level || LevelOf(older) != stored.PlatformLevel {
+		older := At(write, feature.UnprovenRenewals-1)
+		if LevelOf(write) != feature.UnprovenRenewals || LevelOf(older) != feature.ExternalAuth {
 			t.Errorf("%T: levels %d and %d", write, LevelOf(write), LevelOf(older))
 		}
 		for _, c := range []Command{m.externalLogin("proven"), unproven, ofOtherRole, older} {
@@ -145,7 +146,7 @@ func TestNarrowingWriteEndsOnlyUnprovenRenewals(t *testing.T) {
 func TestExternalMountNeedsItsLevel(t *testing.T) {
 	t.Parallel()
 	for _, typ := range []string{mounts.JWTMount, mounts.OIDCMount, mounts.KubernetesMount, mounts.CertMount} {
-		if got := LevelOf(At(enable("ci", "auth/ci/", typ), stored.PlatformLevel-1)); got != stored.PlatformLevel {
+		if got := LevelOf(At(enable("ci", "auth/ci/", typ), feature.ExternalAuth-1)); got != feature.ExternalAuth {
 			t.Errorf("%s: level %d", typ, got)
 		}
 	}
@@ -225,7 +226,7 @@ func roleWithAudienceClaim() *authstate.PutExternalRole {
 func TestPairIssuersAndAudienceClaimsWaitForLevel11(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Command{configWithPairIssuer(), roleWithAudienceClaim(), foreignWithAudienceClaim()} {
-		if got := LevelOf(At(c, stored.TokensLevel)); got != stored.Release06Level {
+		if got := LevelOf(At(c, feature.AudienceClaim-1)); got != feature.AudienceClaim {
 			t.Errorf("%T needs level %d", c, got)
 		}
 	}

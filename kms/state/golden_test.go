@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -43,7 +44,7 @@ func goldenCommands() map[string]Command {
 	leveled.Level = 1
 	standing := clusterstate.JoinToken{ID: "j1", Hash: hash("h"), Suffrage: "voter", Created: 1, Expire: clusterstate.NoExpiry, Nodes: []string{"a", "b"}, Admitted: []string{"inc"}}
 	founded := genesis()
-	founded.Level, founded.JoinToken, founded.CAKey = stored.PlatformLevel, &standing, stored.Secret("ca")
+	founded.Level, founded.JoinToken, founded.CAKey = feature.StandingJoinTokens, &standing, stored.Secret("ca")
 	acme, user := IssuerRef{Issuer: "acme", UUID: "u"}, grant.Ref{Subject: "user:1", Client: "shop"}
 	terms := grant.Terms{Ref: user, Scope: "a b", Rights: []byte(`{"role":"clerk"}`)}
 	withLogin := goldenIssuer()

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A member at feature level 6 stops at an unknown field.
@@ -17,7 +17,7 @@ func TestClientBasisReachesNoMemberOfLevel6(t *testing.T) {
 	}
 	without := commands(grant.Ref{Subject: "ann"})
 	for n, c := range commands(grant.Ref{Subject: "ann", ClientUpdated: 1}) {
-		if got := At(c, 6); !reflect.DeepEqual(got, without[n]) || LevelOf(got) != stored.GrantLevel || LevelOf(c) != 7 || At(c, 7) != c {
+		if got := At(c, 6); !reflect.DeepEqual(got, without[n]) || LevelOf(got) != feature.OAuth || LevelOf(c) != 7 || At(c, 7) != c {
 			t.Errorf("%T needs level %d, and is %+v at level 6", c, LevelOf(c), got)
 		}
 	}

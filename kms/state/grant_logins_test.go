@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func (g *granting) beginWithSID(all ...family) {
@@ -78,8 +78,8 @@ func TestGrantCommandsBelowLevel10(t *testing.T) {
 		{&PutClient{Client: grant.Client{DPoP: true}}, nil},
 	} {
 		got := At(c.command, 9)
-		refused := LevelOf(got) == stored.TokensLevel
-		if LevelOf(c.command) != stored.TokensLevel || refused != (c.at9 == nil) || !refused && (!reflect.DeepEqual(got, c.at9) || LevelOf(At(c.command, 6)) != stored.GrantLevel) {
+		refused := LevelOf(got) == feature.IDTokens
+		if LevelOf(c.command) != feature.IDTokens || refused != (c.at9 == nil) || !refused && (!reflect.DeepEqual(got, c.at9) || LevelOf(At(c.command, 6)) != feature.OAuth) {
 			t.Errorf("%T needs level %d, and %d after a downgrade", c.command, LevelOf(c.command), LevelOf(got))
 		}
 	}

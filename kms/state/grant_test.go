@@ -12,6 +12,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -201,13 +202,13 @@ func TestFieldsOfLevel5ReachNoMemberOfLevel4(t *testing.T) {
 		revoking(g.acme, g.ofFamily(ann)),
 	} {
 		for level := range Level + 1 {
-			if got := At(c, level); LevelOf(got) != stored.GrantLevel || level >= 4 && !reflect.DeepEqual(got, c) {
+			if got := At(c, level); LevelOf(got) != feature.OAuth || level >= 4 && !reflect.DeepEqual(got, c) {
 				t.Errorf("at level %d, %+v needs level %d", level, got, LevelOf(got))
 			}
 		}
 	}
 	for _, c := range []Command{createIssuer("acme", 1), &issuerstate.ConfigIssuer{Lead: ptr(int64(60)), Basis: basis}, revoking(g.acme, g.ofUser("ann"), g.ofClient("shop"))} {
-		for level := range stored.GrantLevel {
+		for level := range feature.OAuth {
 			if got := At(c, level); LevelOf(got) > level || level >= 2 && got != c {
 				t.Errorf("at level %d, %+v needs level %d", level, got, LevelOf(got))
 			}
@@ -225,7 +226,7 @@ func TestFieldsOfLevel5ReachNoMemberOfLevel4(t *testing.T) {
 func TestOpenIDSettingsWaitForLevel11(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"create-issuer-logout", "config-issuer-logout", "put-client-nonce"} {
-		if got := LevelOf(At(goldenCommands()[name], stored.Release06Level-1)); got != stored.Release06Level {
+		if got := LevelOf(At(goldenCommands()[name], feature.NonceWithoutPKCE-1)); got != feature.NonceWithoutPKCE {
 			t.Errorf("%s needs level %d", name, got)
 		}
 	}

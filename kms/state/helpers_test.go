@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -216,7 +217,7 @@ func randomCommand(rt *rapid.T, s *State) Command {
 	case 18, 19, 20, 21, 22, 23, 24, 25, 26:
 		return randomCredentials(rt, name)
 	case 43, 44, 45, 46, 47, 48:
-		if i := s.Issuer(name); i != nil && s.Membership.Level >= stored.GrantLevel {
+		if i := s.Issuer(name); i != nil && s.Membership.Level >= feature.OAuth {
 			return randomGrantCommand(rt, s, i)
 		}
 	case 27, 28:

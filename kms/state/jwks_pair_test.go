@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 func configWithPair(caOmitted bool) *authstate.PutExternalConfig {
@@ -19,11 +19,11 @@ func configWithPair(caOmitted bool) *authstate.PutExternalConfig {
 func TestOmittedCAIsDroppedDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	c := configWithPair(true)
-	if diff := cmp.Diff(Command(configWithPair(false)), At(c, stored.Release06Level)); diff != "" {
+	if diff := cmp.Diff(Command(configWithPair(false)), At(c, feature.OmittedJWKSCA-1)); diff != "" {
 		t.Errorf("downgraded command (-want +got):\n%s", diff)
 	}
-	if got := LevelOf(c); got != stored.Release07Level {
-		t.Errorf("the original needs level %d, want %d", got, stored.Release07Level)
+	if got := LevelOf(c); got != feature.OmittedJWKSCA {
+		t.Errorf("the original needs level %d, want %d", got, feature.OmittedJWKSCA)
 	}
 }
 

@@ -3,9 +3,9 @@ package state
 import (
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func moveWebVersion(to keystate.VersionState) *SetVersionState {
@@ -25,7 +25,7 @@ func withDestroyedVersion(t *testing.T, level uint64) *machine {
 // Old logs may contain the command, and must replay with the same rejection (invariant 10).
 func TestLeakOfADestroyedVersionNeedsItsFeatureLevel(t *testing.T) {
 	t.Parallel()
-	m := withDestroyedVersion(t, stored.Release07Level)
+	m := withDestroyedVersion(t, feature.DestroyedVersionLeaks-1)
 	m.refused(moveWebVersion(keystate.Compromised), stateerr.ErrBadMove)
 
 	m.raise()
@@ -75,9 +75,9 @@ func TestRestoreLeavesPublicJWKSAsItIs(t *testing.T) {
 
 func TestOnlyPublishingAJWKSNeedsItsFeatureLevel(t *testing.T) {
 	t.Parallel()
-	for on, want := range map[bool]uint64{true: stored.Release08Level, false: stored.Release07Level} {
+	for on, want := range map[bool]uint64{true: feature.PublicJWKS, false: feature.PublicJWKS - 1} {
 		cmd := &keystate.ConfigKey{Mount: testMount, Name: "web", PublicJWKS: &on, LatestIsSigning: ptr(false)}
-		if got := LevelOf(At(cmd, stored.Release07Level)); got != want {
+		if got := LevelOf(At(cmd, feature.PublicJWKS-1)); got != want {
 			t.Errorf("public_jwks=%v needs level %d, want %d", on, got, want)
 		}
 	}

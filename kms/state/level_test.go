@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -68,7 +69,7 @@ func TestEveryCommandHasALevel(t *testing.T) {
 			want = 5
 		}
 		if k > KindTurnRefresh {
-			want = stored.VaultLevel
+			want = feature.Mounts
 		}
 		if k > KindDeleteMount {
 			want = 7
@@ -77,13 +78,13 @@ func TestEveryCommandHasALevel(t *testing.T) {
 			want = 8
 		}
 		if k >= KindPutExternalConfig {
-			want = stored.PlatformLevel
+			want = feature.ExternalAuth
 		}
 		if k >= KindPutForeign {
-			want = stored.TokensLevel
+			want = feature.ForeignIssuers
 		}
 		if k >= KindPutOpenPGP {
-			want = stored.Release06Level
+			want = feature.Approvals
 		}
 		if got := LevelOf(c); got != want || got > Level {
 			t.Errorf("command kind %d needs level %d, want %d of at most %d", k, got, want, Level)

@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
 // Only a rebuild stores lost keys and versions, so the data of the releases has none. These files, written at
-// LostLevel, stand in for it: two backups, the tombstones, and the state rebuilt from them and the first backup.
+// feature.LostKeys, stand in for it: two backups, the tombstones, and the state rebuilt from them and the first backup.
 func TestFilesWithLostKeysOpen(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join("testdata", "lost")
@@ -71,7 +72,7 @@ func TestFilesWithLostKeysOpen(t *testing.T) {
 }
 
 func writeLostFiles(t *testing.T, dir string) {
-	m := AtLevel(t, keystate.LostLevel)
+	m := AtLevel(t, feature.LostKeys)
 	m.ok(createKey("old", 1))
 	m.ok(enable("eu", "eu/", mounts.TransitMount))
 	m.ok(keyAt("eu", "box"))

@@ -8,11 +8,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // rebuilt returns a machine for the cluster that is rebuilt from a backup and the tombstones of last.
@@ -77,7 +77,7 @@ func AtLevel(t testing.TB, level uint64) *machine {
 // also works with the tombstones of a release that does not identify versions.
 func TestLaterBackupBringsBackWhatWasLost(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{stored.VaultLevel, keystate.LostLevel} {
+	for _, level := range []uint64{feature.LostKeys - 1, feature.LostKeys} {
 		m := AtLevel(t, level)
 		m.ok(createKey("old", 1))
 		first := m.s
@@ -105,12 +105,12 @@ func TestLaterBackupBringsBackWhatWasLost(t *testing.T) {
 		m.ok(&keystate.DeleteKey{Mount: testMount, Name: "deleted", Grace: day})
 		m.ok(&keystate.DeleteKey{Mount: testMount, Name: "destroyed"})
 		m.ok(&keystate.UndeleteKey{Mount: testMount, Name: "undeleted"})
-		if set := m.s.Tombstones(); level < keystate.LostLevel && (len(set.Identities)+len(set.Mounts) != 0 || set.Keys[0].Created != 0) {
+		if set := m.s.Tombstones(); level < feature.LostKeys && (len(set.Identities)+len(set.Mounts) != 0 || set.Keys[0].Created != 0) {
 			t.Error("the tombstones have records that a node of the cluster may not know")
 		}
 
 		r := rebuilt(t, first, m.s)
-		if r.s.Membership.Level != keystate.LostLevel || r.s.Membership.Version != 9 {
+		if r.s.Membership.Level != feature.LostKeys || r.s.Membership.Version != 9 {
 			t.Errorf("the rebuilt cluster has %+v", r.s.Membership)
 		}
 		r.want("old", "[3:lost 4:lost 5:destroyed 6:destroyed 7:lost 8:lost]")
@@ -266,10 +266,10 @@ func TestVaultBackupBringsBackWhatWasLost(t *testing.T) {
 		m.ok(publicOnlyKey("partner"))
 		return first, m.s
 	}
-	first, last := history(stored.VaultLevel)
+	first, last := history(feature.LostKeys - 1)
 	rebuilt(t, first, last).refused(restore("young", 5, false), stateerr.ErrVersionConflict) // these tombstones have no fingerprints
 
-	first, last = history(keystate.LostLevel)
+	first, last = history(feature.LostKeys)
 	r := rebuilt(t, first, rebuilt(t, first, last).s)
 	for _, name := range []string{"old", "young"} {
 		other := restore(name, 5, true)
@@ -313,7 +313,7 @@ func TestVaultBackupBringsBackWhatWasLost(t *testing.T) {
 func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		m := AtLevel(t, rapid.SampledFrom([]uint64{stored.VaultLevel, keystate.LostLevel}).Draw(rt, "level"))
+		m := AtLevel(t, rapid.SampledFrom([]uint64{feature.LostKeys - 1, feature.LostKeys}).Draw(rt, "level"))
 		var backups []*State
 		for range 3 {
 			applyRandom(rt, m, "before", randomKeyCommand)
@@ -353,7 +353,7 @@ func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 // it is not the signer, so it must resume as retired.
 func TestRebuildRetiresASuspendedSuccessor(t *testing.T) {
 	t.Parallel()
-	m := AtLevel(t, keystate.LostLevel)
+	m := AtLevel(t, feature.LostKeys)
 	m.ok(createIssuer("acme", 1))
 	m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	backup := m.s
@@ -455,7 +455,7 @@ func randomKeyCommand(rt *rapid.T, s *State) Command {
 // A mount that was disabled after the backup can be undeleted with the keys that it had then.
 func TestRebuildKeepsAMountDisabled(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{stored.VaultLevel, keystate.LostLevel} {
+	for _, level := range []uint64{feature.LostKeys - 1, feature.LostKeys} {
 		m := AtLevel(t, level)
 		m.ok(enable("eu", "eu/", mounts.TransitMount))
 		m.ok(keyAt("eu", "box"))
@@ -477,7 +477,7 @@ func TestRebuildKeepsAMountDisabled(t *testing.T) {
 			if report.Deleted != 2 || !slices.Equal(report.DeletedKeys, []string{"eu/box", "eu/unwanted"}) || report.FirstDestroy.UnixNano() != due {
 				t.Errorf("level %d: %+v", level, report)
 			}
-			if backup == enabled && level < keystate.LostLevel {
+			if backup == enabled && level < feature.LostKeys {
 				continue // these tombstones cannot tell a disabled mount from one whose keys were all deleted
 			}
 			r := rebuilt(t, backup, m.s)
@@ -491,7 +491,7 @@ func TestRebuildKeepsAMountDisabled(t *testing.T) {
 
 func TestNoRestoreBringsBackAnErasedWrappingKey(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{stored.VaultLevel, keystate.LostLevel} {
+	for _, level := range []uint64{feature.LostKeys - 1, feature.LostKeys} {
 		m := AtLevel(t, level)
 		m.ok(enable("eu", "eu/", mounts.TransitMount))
 		m.ok(keyAt("eu", "box"))
@@ -505,8 +505,8 @@ func TestNoRestoreBringsBackAnErasedWrappingKey(t *testing.T) {
 		m.ok(&MoveMount{UUID: "eu", To: "eu/", ID: "undelete", Basis: m.basisOf("eu")})
 		r := rebuilt(t, backup, m.s)
 		for _, m := range []*machine{m, r} {
-			// Below LostLevel the key returns, as it does on the nodes of earlier releases.
-			if m.merge(backup); (m.s.WrappingKey("eu") == nil) != (level == keystate.LostLevel) {
+			// Below feature.LostKeys the key returns, as it does on the nodes of earlier releases.
+			if m.merge(backup); (m.s.WrappingKey("eu") == nil) != (level == feature.LostKeys) {
 				t.Errorf("level %d: the wrapping key is %v", level, m.s.WrappingKey("eu"))
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -35,7 +36,7 @@ func TestAStandingJoinTokenAdmitsItsNodesUntilTheyAreDismissed(t *testing.T) {
 		return &clusterstate.SetMembership{Version: m.s.Membership.Version + 1, Dismissed: []string{node}, Departure: true}
 	}
 	for _, c := range []Command{create, join("a", "a1")} {
-		if got := LevelOf(At(c, stored.PlatformLevel-1)); got != stored.PlatformLevel {
+		if got := LevelOf(At(c, feature.StandingJoinTokens-1)); got != feature.StandingJoinTokens {
 			t.Errorf("%T passes at level %d", c, got)
 		}
 	}

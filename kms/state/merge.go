@@ -3,10 +3,10 @@ package state
 import (
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Merge returns the result of restoring a backup into a state of the same cluster. Missing records are restored, and
@@ -44,7 +44,7 @@ func merge(tx *txn, b *State, caller []byte) []clusterstate.Change {
 
 // mergeRevocations adds the backup's JWT revocations to the cluster's. If both have an entry, the later expiry wins.
 func mergeRevocations(tx *txn, b *State, report *clusterstate.Report) {
-	if b.Membership.Level < stored.VaultLevel {
+	if b.Membership.Level < feature.AllCompromisedKeysBanned {
 		tx.keys.BanCompromisedKeys(b.VersionTree.Root())
 	}
 

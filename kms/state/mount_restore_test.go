@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestRestoredRateLimitsFollowTheirMount(t *testing.T) {
@@ -43,7 +43,7 @@ func TestRestoredGracePeriodFollowsItsMount(t *testing.T) {
 		"disabled":  {nil, []func(*machine){shorten, disable}},
 		"undeleted": {[]func(*machine){disable}, []func(*machine){move, shorten}},
 	} {
-		for level, want := range map[uint64]int64{stored.Release06Level - 1: mounts.NoGrace, stored.Release06Level: month} {
+		for level, want := range map[uint64]int64{feature.MergedGraceOfMovedMounts - 1: mounts.NoGrace, feature.MergedGraceOfMovedMounts: month} {
 			m := AtLevel(t, level)
 			m.ok(enable("a", "a/", mounts.TransitMount))
 			m.ok(keyAt("a", "web"))

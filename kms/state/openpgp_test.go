@@ -3,6 +3,7 @@ package state
 import (
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -52,8 +53,8 @@ func TestOpenPGPRevocationIsPermanent(t *testing.T) {
 	}
 
 	older := *noCertificate
-	older.Membership.Level = stored.TokensLevel
-	if level := recovered(&older).Membership.Level; level != stored.Release06Level {
+	older.Membership.Level = feature.OpenPGP - 1
+	if level := recovered(&older).Membership.Level; level != feature.OpenPGP {
 		t.Errorf("a state with a revocation has feature level %d", level)
 	}
 }

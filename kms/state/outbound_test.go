@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func createOutbound(name, iss string) *issuerstate.CreateIssuer {
@@ -284,7 +284,7 @@ func TestNoRestoreChangesAnAlgorithm(t *testing.T) {
 func TestNewKindsOfVersionsWaitForTheirLevel(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Command{createOutbound("a", ""), &issuerstate.RotateIssuer{Issuer: "a", Version: rsaVersion("a", 2, "RS256")}} {
-		if got := LevelOf(At(c, stored.PlatformLevel)); got != stored.TokensLevel {
+		if got := LevelOf(At(c, feature.OutboundIssuers-1)); got != feature.OutboundIssuers {
 			t.Errorf("%T needs level %d", c, got)
 		}
 	}

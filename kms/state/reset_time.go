@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -39,7 +40,7 @@ func (b *restorer) resetTime() {
 	tx.revocations.Put(new(all.TimeReset()), revocation.Forever, revocation.MarkRevokedBefore|revocation.Mark(reset.At))
 	tx.revocations.Put(new(all.TimeReached()), revocation.Forever,
 		revocation.MarkRevokedBefore|revocation.Mark(reset.Reached))
-	b.needsLevel = stored.Release08Level
+	b.needsLevel = feature.TimeReset
 }
 
 // rewind sets replicated time back to now, together with every stored time that would otherwise delay or block

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
@@ -66,7 +67,7 @@ func (c *CommitRestore) Validate() error {
 // Setting force overrides only ErrOldGeneration.
 func MayRestore(s, backup *State, force bool) error {
 	err := mayMerge(s, backup, force)
-	if err == nil && backup.Membership.Level > max(1, s.Membership.Level) {
+	if err == nil && backup.Membership.Level > max(feature.Restores, s.Membership.Level) {
 		return stateerr.ErrNewerBackup // the backup's records may have fields that some members do not know
 	}
 	return err
@@ -78,7 +79,7 @@ func mayMerge(s, backup *State, force bool) error {
 	switch c, o := &s.Cluster, &backup.Cluster; {
 	case c.ID != o.ID || !bytes.Equal(c.TokenKey.Reveal(), o.TokenKey.Reveal()) || !bytes.Equal(c.AuditKey.Reveal(), o.AuditKey.Reveal()):
 		return stateerr.ErrForeignBackup
-	case formatLevel(formatAt(backup.Membership.Level)) > max(1, s.Membership.Level):
+	case formatLevel(formatAt(backup.Membership.Level)) > max(feature.Restores, s.Membership.Level):
 		return stateerr.ErrNewerBackup
 	case backup.Generation < s.Generation && !force:
 		return stateerr.ErrOldGeneration

@@ -6,13 +6,14 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // A console session, and every token below it, ends with its token even if that keeps its children.
 func TestSessionEndsWithAnOrphaningRevocation(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{authstate.SessionEndLevel - 1, authstate.SessionEndLevel} {
+	for _, level := range []uint64{feature.SessionsEndWithToken - 1, feature.SessionsEndWithToken} {
 		m := newMachine(t)
 		m.ok(&SetClusterLevel{Level: level, Version: 1})
 		session := token("session", "admin", 0)
@@ -30,7 +31,7 @@ func TestSessionEndsWithAnOrphaningRevocation(t *testing.T) {
 				t.Errorf("level %d: the batch token of %s is alive: %v", level, name, !kept)
 			}
 			var want error // the logs of lower levels must replay as they were first applied
-			if !kept && level >= authstate.SessionEndLevel {
+			if !kept && level >= feature.SessionsEndWithToken {
 				want = stateerr.ErrCallerGone
 			}
 			if _, err := m.send(&Numbered{Proposal: []byte(name), Caller: hash(name), Command: &clusterstate.Tick{}}); !errors.Is(err, want) {

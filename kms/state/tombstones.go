@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/tombstone"
@@ -28,7 +29,7 @@ func (s *State) Tombstones() *tombstone.Set {
 		}
 		return false
 	})
-	identify := s.Membership.Level >= keystate.LostLevel // earlier releases reject what they do not know
+	identify := s.Membership.Level >= feature.LostKeys // earlier releases reject what they do not know
 	keys.Root().Walk(func(_ []byte, k *keystate.Key) bool {
 		l := &tombstone.Key{
 			Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Latest: k.Latest, MinAvailable: k.MinAvailable,
@@ -36,7 +37,7 @@ func (s *State) Tombstones() *tombstone.Set {
 			Approval: s.Approvals.Rule(k.Mount, k.Name), DeviceSince: k.DeviceSince,
 		}
 		// Below feature level 2 the cluster may still run release 0.4.0, which rejects Marks.
-		if i := s.Issuer(k.Issuer); i != nil && s.Membership.Level >= 2 {
+		if i := s.Issuer(k.Issuer); i != nil && s.Membership.Level >= feature.TombstoneMarks {
 			l.Marks = &i.Marks
 		}
 		if lost := s.LostKey(k.Mount, k.Name); lost != nil {

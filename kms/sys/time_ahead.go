@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // describeTimeAhead returns how far replicated time is ahead of this node's clock, and a public explanation.
@@ -23,7 +23,7 @@ func describeTimeAhead(now clusterstate.Clock) (time.Duration, string) {
 		"or is now too slow", ahead)
 	if now.NeedsLevel {
 		warning += fmt.Sprintf("; until all nodes are upgraded to feature level %d, credentials don't expire and "+
-			"requests for JWTs fail", stored.Release08Level)
+			"requests for JWTs fail", feature.TimeAhead)
 	}
 	return ahead, warning
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Adopts reports whether an import, which may be nil, names a key in a device instead of bringing a wrapped key. A dry
@@ -53,7 +53,7 @@ func (s *Service) AdoptVersion(
 	}
 	c.Require(func(now *node.Call) error { return checkMayAdopt(now, device) })
 
-	if err := s.replica.AwaitFeatureLevel(ctx, stored.Release07Level); err != nil {
+	if err := s.replica.AwaitFeatureLevel(ctx, feature.DeviceKeys); err != nil {
 		return nil, errs.InField("device", err)
 	}
 

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // SignsSingly reports whether the SDK must not combine calls to sign with the key. A key with an approval rule rejects
@@ -133,7 +133,7 @@ func wantedSignature(c *node.Call, v *keystate.KeyVersion, o keyring.Options, in
 		Version:     v.Number,
 		Requester:   requester,
 		Digest:      digest,
-		CountListed: c.View.AtLevel(stored.Release07Level),
+		CountListed: c.View.AtLevel(feature.ListedDigestsCount),
 	}, nil
 }
 

@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // withoutIssuer converts a transit key import to the IssuerImport that ImportVersion takes. The
@@ -131,7 +131,7 @@ func notePublicKey(a *gate.Admission, public []byte) {
 }
 
 // storesSecretSums reports whether every node knows KeyVersion.SecretSum. Until then, imports succeed without it.
-func storesSecretSums(c *node.Call) bool { return c.View.Membership.Level >= stored.Release07Level }
+func storesSecretSums(c *node.Call) bool { return c.View.Membership.Level >= feature.SecretSums }
 
 // checkNotDuplicate returns errs.BadRequest if an existing version of the key has the same public
 // key. This prevents a compromised or destroyed version from being imported again under a new

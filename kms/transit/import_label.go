@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // maxJWTKID is the maximum length of a version's label, in bytes. It leaves room for a kid that is a URL.
@@ -47,7 +47,7 @@ func (s *Service) labelVersion(
 	}
 
 	a.Note("jwt_kid", v.JWTKID)
-	return errs.InField("jwt_kid", s.replica.AwaitFeatureLevel(ctx, stored.Release07Level))
+	return errs.InField("jwt_kid", s.replica.AwaitFeatureLevel(ctx, feature.JWTKID))
 }
 
 // checkJWTKID accepts nearly any visible text, because a service can't change the kid of its existing tokens.

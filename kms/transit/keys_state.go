@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // MaxReason is the maximum length, in bytes, of the reason that a caller gives for changing the
@@ -163,7 +163,7 @@ func (s *Service) transitStateCommand(
 	case to == keystate.Compromised && v.MayReportLeak():
 		noteMove(a, v)
 		cmd := &state.SetVersionState{Mount: k.Mount, Name: k.Name, Number: v.Number, State: to, Replace: true}
-		return cmd, s.replica.AwaitFeatureLevel(ctx, stored.Release08Level)
+		return cmd, s.replica.AwaitFeatureLevel(ctx, feature.DestroyedVersionLeaks)
 	}
 	return StateCommand(r, a, k, v)
 }

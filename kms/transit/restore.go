@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -71,8 +72,8 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 			return nil, err
 		}
 		warnings = append(backupWarnings(b, own, dropped), lostWarnings(c, b)...)
-		// Below ProofLevel only checkSameKey protects an existing key, so one that appears meanwhile must refuse the command.
-		mayForce := own != nil || c.View.Membership.Level >= keystate.ProofLevel
+		// Below feature.KeyRestoreProof only checkSameKey protects an existing key, so one that appears meanwhile must refuse the command.
+		mayForce := own != nil || c.View.Membership.Level >= feature.KeyRestoreProof
 		return &keystate.RestoreKey{Backup: *b, Force: req.Force.Value && mayForce}, nil
 	})
 	if err != nil {

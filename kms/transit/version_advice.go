@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // versionStateError says that v's state rules out an operation. The advice must work in the key's present state.
@@ -112,7 +112,7 @@ func pendingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string
 }
 
 // activatesEarly reports whether every node knows how to cut a lead time short.
-func activatesEarly(c *node.Call) bool { return c.View.Membership.Level >= stored.Release06Level }
+func activatesEarly(c *node.Call) bool { return c.View.Membership.Level >= feature.EarlyActivation }
 
 // stateCommandLine returns the CLI command that moves v to the given state, in quotes.
 func stateCommandLine(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, to keystate.VersionState) string {

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
@@ -38,7 +38,7 @@ func (s *Service) Check(ctx context.Context, c *node.Call) error {
 	switch {
 	case v == nil: // the login reports why the node does not serve
 		return nil
-	case v.Membership.Level < stored.VaultLevel: // AwaitLevel would ask and name the nodes for an unauthenticated client
+	case v.Membership.Level < feature.ResponseWrapping: // AwaitLevel would ask and name the nodes for an unauthenticated client
 		return errs.ClusterLevel
 	}
 	return withRemedy(v.CheckWrappedRoom("", nil))

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // stall is a time in which this node has published no checkpoint, although records wait for one.
@@ -91,7 +92,7 @@ func (s *Service) ownTree() *auditstate.Tree {
 // time starts again with each published checkpoint, so an adoption may take as long as it needs.
 func (s *Service) checkCheckpoints(found map[key]finding) {
 	v, waiting := s.node.Replica.View(), s.checkpoints.Waiting()
-	waits := v != nil && v.AtLevel(auditstate.Level) && !waiting.IsZero()
+	waits := v != nil && v.AtLevel(feature.AuditTrees) && !waiting.IsZero()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

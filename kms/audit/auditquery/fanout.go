@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -137,12 +137,12 @@ func (f *fanout) questionFor(p *part) *question {
 		Terms: f.query.terms, After: p.After, Before: p.Before, Limit: f.query.limit, From: f.service.self, To: p.id,
 		RequestID: c.RequestID, Remote: c.Remote, Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
 	}
-	if p.id == f.service.self || c.View.Membership.Level >= stored.Release07Level {
+	if p.id == f.service.self || c.View.Membership.Level >= feature.AuditRolesAndTraces {
 		q.Trace = c.Trace
 		q.Role = c.Caller.Role
 	}
 	q.Terms.Filter = f.filter
-	if len(q.Terms.By) > 0 && c.View.Membership.Level < stored.Release07Level {
+	if len(q.Terms.By) > 0 && c.View.Membership.Level < feature.AuditRolesAndTraces {
 		q.Terms.By = columnsOfOlderNodes(q.Terms.By)
 	}
 	if p.ByTime && q.Terms.Filter.From.Before(f.cursor.Began) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit/search"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 const recordsLackRoles = "records from before release 0.7.0 name a role only in logins, " +
@@ -22,7 +22,7 @@ func (f *fanout) warnOfMissingRoles(ctx context.Context) {
 		return
 	}
 
-	if f.call.View.Membership.Level < stored.Release07Level {
+	if f.call.View.Membership.Level < feature.AuditRolesAndTraces {
 		f.call.Warnf("the upgrade isn't finished, and %s; search by accessor instead", recordsLackRoles)
 		return
 	}
@@ -60,7 +60,7 @@ func (f *fanout) findUpgrade(ctx context.Context) (upgraded time.Time, certain b
 		for _, group := range p.answer.Counts.Groups {
 			level, _ := strconv.ParseUint(group.Values[0], 10, 64) // a record without a level counts as 0
 			isEarliest := upgraded.IsZero() || group.Last.Before(upgraded)
-			if level >= stored.Release07Level && isEarliest {
+			if level >= feature.AuditRolesAndTraces && isEarliest {
 				upgraded = group.Last
 			}
 		}

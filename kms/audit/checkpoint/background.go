@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 const (
@@ -39,7 +39,7 @@ type cause struct {
 func (s *Service) cause() (cause, error) {
 	stats := s.log.Stats()
 	v, err := s.view()
-	return cause{s.node.Replica.ServingPeriod.Load(), stats.Missing, stats.Damaged, err == nil && v.AtLevel(auditstate.RepairLevel)}, err
+	return cause{s.node.Replica.ServingPeriod.Load(), stats.Missing, stats.Damaged, err == nil && v.AtLevel(feature.AuditRepairs)}, err
 }
 
 // selfCheck is one run of the background comparison.

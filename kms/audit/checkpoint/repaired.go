@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // repairs returns the seqs of findings that a comparison has shown to be intact again. The findings must be
@@ -66,7 +67,7 @@ func (s *Service) reportRepairs(ctx context.Context, t *auditstate.Tree, repairs
 	s.recording.Lock()
 	defer s.recording.Unlock()
 	v, err := s.view()
-	if err != nil || !v.AtLevel(auditstate.RepairLevel) {
+	if err != nil || !v.AtLevel(feature.AuditRepairs) {
 		return err
 	}
 	// A concurrent comparison may have recorded the same repairs.

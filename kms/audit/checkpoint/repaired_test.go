@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/audit/checkpoint"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // segment is the first segment of a node's log, which is closed and covered by a checkpoint.
@@ -24,7 +24,7 @@ const segmentFile = "audit-00000000000000000001.log.gz"
 
 func newSegment(t *testing.T) segment {
 	n := kmstest.NewNode(t)
-	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(t.Context(), auditstate.RepairLevel))
+	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(t.Context(), feature.AuditRepairs))
 	n.AddRecords(40)
 	s := segment{Node: n, lines: slices.Collect(bytes.Lines(n.AuditLog()))}
 	n.RotateAuditLog()

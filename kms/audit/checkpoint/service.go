@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -178,8 +179,8 @@ func (s *Service) view() (*replica.View, error) {
 	switch {
 	case v == nil || s.node.Replica.ServingPeriod.Load() == 0:
 		return nil, errs.Sealed
-	case !v.AtLevel(auditstate.Level):
-		return nil, errs.Errorf(errs.ClusterLevel, "audit log verification requires feature level %d, but the cluster is at level %d; upgrade all nodes", auditstate.Level, v.Membership.Level)
+	case !v.AtLevel(feature.AuditTrees):
+		return nil, errs.Errorf(errs.ClusterLevel, "audit log verification requires feature level %d, but the cluster is at level %d; upgrade all nodes", feature.AuditTrees, v.Membership.Level)
 	}
 	return v, nil
 }

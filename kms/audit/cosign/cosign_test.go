@@ -27,6 +27,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // outside is a witness of one log that can misbehave. test/interop/tlogjudges has the tests with a real one.
@@ -210,7 +211,7 @@ func TestWitnessCausesOneFindingWhateverItClaims(t *testing.T) {
 func TestASecondForkAfterTheWitnessWasResetIsANewFinding(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, "a")
-	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(t.Context(), auditstate.RepairLevel))
+	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(t.Context(), feature.AuditRepairs))
 	for number := range uint64(2) {
 		n.outside[0].answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "100000", http.StatusConflict) })
 		if l := n.until("this log was shorter"); len(l.Findings) != int(number+1) {

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 type logsQuestion struct {
@@ -49,7 +50,7 @@ func (s *Service) logs(ctx context.Context, c *node.Call, op node.Operation, q l
 // read is Node.Read for an operation that needs the trees.
 func (s *Service) read(ctx context.Context, c *node.Call, op node.Operation, do func(*gate.Admission) error) error {
 	return s.node.Read(c, op, func(a *gate.Admission) error {
-		if err := s.node.Replica.AwaitFeatureLevel(ctx, auditstate.Level); err != nil {
+		if err := s.node.Replica.AwaitFeatureLevel(ctx, feature.AuditTrees); err != nil {
 			return err
 		}
 		return do(a)

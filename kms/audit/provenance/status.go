@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -196,8 +196,8 @@ func clusterDoubts(v *replica.View, members []raftstore.Member, version *keystat
 		doubts = append(doubts, wire.JWTDoubt{Kind: kind, Message: fmt.Sprintf(format, args...)})
 	}
 	format := func(nanos int64) string { return time.Unix(0, nanos).UTC().Format(time.RFC3339) }
-	if !v.AtLevel(auditstate.Level) {
-		add(wire.JWTDoubtLevel, "the audit logs have hash trees from feature level %d on, and the cluster is at %d: upgrade all nodes", auditstate.Level, v.Membership.Level)
+	if !v.AtLevel(feature.AuditTrees) {
+		add(wire.JWTDoubtLevel, "the audit logs have hash trees from feature level %d on, and the cluster is at %d: upgrade all nodes", feature.AuditTrees, v.Membership.Level)
 		return doubts
 	}
 	// The cluster that made the backup may still be signing, so no iat rules this out.

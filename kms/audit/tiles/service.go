@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // Service answers for the trees of all nodes. It is safe for concurrent use.
@@ -61,7 +62,7 @@ func (s *Service) Tile(ctx context.Context, c *node.Call, tree, path string) ([]
 
 func (s *Service) read(ctx context.Context, c *node.Call, name string, q question) (data []byte, err error) {
 	err = s.node.Read(c, node.Operation{Name: name, Need: policy.Read}, func(*gate.Admission) error {
-		if err := s.node.Replica.AwaitFeatureLevel(ctx, auditstate.Level); err != nil {
+		if err := s.node.Replica.AwaitFeatureLevel(ctx, feature.AuditTrees); err != nil {
 			return err
 		}
 		_, t, err := s.find(ctx, q.Tree, func(*auditstate.Tree) bool { return true })

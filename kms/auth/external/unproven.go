@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Before release 0.6.0, the methods jwt and oidc kept no proof with a token, so a renewal cannot tell whether
@@ -21,7 +21,7 @@ func endsUnproven(c *node.Call, m *mounts.Mount, role string) bool {
 	if n == 0 {
 		return false
 	}
-	if c.View.Membership.Level < stored.Release06Level {
+	if c.View.Membership.Level < feature.UnprovenRenewals {
 		c.WarnAs(errs.NeedsAction, fmt.Sprintf("this change doesn't stop the renewal of tokens that an earlier release issued "+
 			"(%d found), because not every node is upgraded; revoke them with: signet token revoke --path %s", n, m.LoginPath()))
 		return false

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
 
@@ -193,15 +193,15 @@ func TestNarrowingWarnsOfTokensOfAnEarlierRelease(t *testing.T) {
 	}
 	m.role("r", jobRole())
 	m.login("r", m.issuer.Token(nil))
-	if got := narrow("a", stored.Release06Level-1); got != "" {
+	if got := narrow("a", feature.UnprovenRenewals-1); got != "" {
 		t.Errorf("without such tokens: %q", got)
 	}
 	token := m.loginWithProof("r", nil)
-	if got := narrow("b", stored.Release06Level-1); !strings.Contains(got, "signet token revoke --path auth/ci/login") {
+	if got := narrow("b", feature.UnprovenRenewals-1); !strings.Contains(got, "signet token revoke --path auth/ci/login") {
 		t.Errorf("during an upgrade: %q", got)
 	}
 	m.wantRenewal("during an upgrade", token, "")
-	if got := narrow("c", stored.Release06Level); !strings.Contains(got, "(1 found) can no longer be renewed") {
+	if got := narrow("c", feature.UnprovenRenewals); !strings.Contains(got, "(1 found) can no longer be renewed") {
 		t.Errorf("after the upgrade: %q", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
@@ -65,7 +66,7 @@ func (n *Node) PruneAuditLog() {
 // Checkpoint makes a checkpoint of the audit log, and returns its tree.
 func (n *Node) Checkpoint() *auditstate.Tree {
 	n.T.Helper()
-	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(n.T.Context(), auditstate.Level))
+	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(n.T.Context(), feature.AuditTrees))
 	t, err := n.Checkpoints.Checkpoint(n.T.Context())
 	n.Succeeds(err)
 	return t

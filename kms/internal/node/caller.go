@@ -7,12 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
-
-// exhaustedLevel is the first cluster feature level that keeps a limited-use token for a while
-// after its uses run out. Lower levels delete an exhausted token at once, so it looks the same as a
-// revoked token.
-const exhaustedLevel = 2
 
 // Login holds credentials that a request sent in place of a token.
 type Login interface {
@@ -210,7 +206,7 @@ func (n *Node) tokenIn(v *replica.View, c *Call) *authstate.Token {
 	}
 
 	// This request has consumed a use, so it may finish with its own copy even if the stored token is now exhausted.
-	keepsExhaustedTokens := v.Membership.Level >= exhaustedLevel
+	keepsExhaustedTokens := v.Membership.Level >= feature.ExhaustedTokens
 	if stored == nil && keepsExhaustedTokens {
 		return nil
 	}

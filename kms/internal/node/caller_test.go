@@ -6,6 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // Below feature level 2, a limited-use token is deleted as soon as its uses run out. Writes made
@@ -22,8 +23,8 @@ func TestWriteAuthorityOfLimitedUseToken(t *testing.T) {
 		{"no token", 1, Call{}, ""},
 		{"unlimited at level 1", 1, Call{Token: child}, "child"},
 		{"limited at level 1", 1, Call{Token: child, UseConsumed: true}, "parent"},
-		{"unlimited", exhaustedLevel, Call{Token: child}, "child"},
-		{"limited", exhaustedLevel, Call{Token: child, UseConsumed: true}, "child"},
+		{"unlimited", feature.ExhaustedTokens, Call{Token: child}, "child"},
+		{"limited", feature.ExhaustedTokens, Call{Token: child, UseConsumed: true}, "child"},
 	} {
 		tc.call.View = viewWith(func(r *records) { r.level = tc.level })
 		if got := string(tc.call.Authority()); got != tc.want {

@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -48,7 +49,7 @@ func unchanged(*records) {}
 
 func viewWith(change func(*records)) *replica.View {
 	r := records{
-		level: stored.Release06Level,
+		level: feature.CreationsSkipBarrier,
 		token: &authstate.Token{
 			Hash:        []byte("token"),
 			Parent:      []byte("parent"),
@@ -304,7 +305,7 @@ func TestConfirmApproval(t *testing.T) {
 
 func TestConfirmForOlderCluster(t *testing.T) {
 	t.Parallel()
-	const older = state.MountCheckLevel - 1
+	const older = feature.MountCheck - 1
 	disabled := &mounts.Mount{UUID: "gone", Path: "transit/"}
 	orphanedSession := func(r *records) {
 		r.token.Path = authstate.SessionPath
@@ -321,7 +322,7 @@ func TestConfirmForOlderCluster(t *testing.T) {
 		{"unrelated write", older, nil, unchanged, nil},
 		{"session lost its token", older, nil, orphanedSession, errs.InvalidToken},
 		{"mount disabled", older, disabled, unchanged, errs.Busy},
-		{"left to the state machine", state.MountCheckLevel, disabled, orphanedSession, nil},
+		{"left to the state machine", feature.MountCheck, disabled, orphanedSession, nil},
 	} {
 		c := admittedCall(viewWith(func(r *records) { r.level = tc.beganAtLevel }))
 		c.UsesMount(tc.mount)

@@ -9,14 +9,11 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // maxIdempotencyKey is the maximum length of an idempotency key, in bytes.
 const maxIdempotencyKey = 255
-
-// sessionOnceLevel is the feature level from which every node looks for a console session's
-// idempotency records among those of its token.
-const sessionOnceLevel = 7
 
 // Idempotent makes the call's write take effect at most once. If the same caller repeats the
 // request with the same key, it gets the original result. Results are kept for a day, up to 10,000
@@ -47,9 +44,9 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 	c.Once = &dedup.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
 
 	// A record outlives its console session, so it counts against the session's token. Otherwise, each new session
-	// would add room for more. A record from before sessionOnceLevel is still under the session's own accessor.
+	// would add room for more. A record from before feature.SessionIdempotency is still under the session's own accessor.
 	isSession := c.Token != nil && c.Token.IsSession()
-	if isSession && c.View.Membership.Level >= sessionOnceLevel && c.EarlierResult() == nil {
+	if isSession && c.View.Membership.Level >= feature.SessionIdempotency && c.EarlierResult() == nil {
 		own := sha256.Sum256(append(hashed[:], c.Token.Accessor...)) // the keys of two sessions must not collide
 		c.Once.Caller = c.Token.Meta[authstate.SessionParent]
 		c.Once.Key = own[:]

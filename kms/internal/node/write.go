@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -128,10 +129,10 @@ func (n *Node) confirmWrite(c *Call) error {
 	return c.confirmForOlderCluster(latest)
 }
 
-// confirmForOlderCluster stands in for two checks that the state machine lacks below state.MountCheckLevel: that a
+// confirmForOlderCluster stands in for two checks that the state machine lacks below feature.MountCheck: that a
 // console session's token still exists, and that the mount hasn't moved.
 func (c *Call) confirmForOlderCluster(latest *replica.View) error {
-	if min(latest.Membership.Level, c.View.Membership.Level) >= state.MountCheckLevel {
+	if min(latest.Membership.Level, c.View.Membership.Level) >= feature.MountCheck {
 		return nil
 	}
 
@@ -289,7 +290,7 @@ func checkAbandoned(ctx context.Context, began time.Duration) error {
 // login. For a batch token it is the encoded authstate.Batch.
 //
 // A limited-use token can run out of uses while its requests are still running. Clusters at
-// exhaustedLevel or above keep the token for a while, so those requests have time to finish. Older
+// feature.ExhaustedTokens or above keep the token for a while, so those requests have time to finish. Older
 // clusters delete it at once, so there Authority returns the hash of the parent token, if any.
 func (c *Call) Authority() []byte {
 	switch {
@@ -297,7 +298,7 @@ func (c *Call) Authority() []byte {
 		return nil
 	case c.Token.Batch() != nil:
 		return c.Token.Batch().Encode()
-	case c.UseConsumed && c.View.Membership.Level < exhaustedLevel:
+	case c.UseConsumed && c.View.Membership.Level < feature.ExhaustedTokens:
 		return c.Token.Parent
 	}
 	return c.Token.Hash
@@ -306,7 +307,7 @@ func (c *Call) Authority() []byte {
 // Rights returns the revision of the policies that authorized the call. A write carries it in
 // state.Numbered, so that the state machine can detect a policy change in the meantime.
 func (c *Call) Rights() uint64 {
-	if c.Token == nil || c.authView.Membership.Level < exhaustedLevel {
+	if c.Token == nil || c.authView.Membership.Level < feature.ExhaustedTokens {
 		return 0
 	}
 	return c.authView.Rights(c.Token)
@@ -314,7 +315,7 @@ func (c *Call) Rights() uint64 {
 
 // MountBasis returns the call's state.Numbered.Mount.
 func (c *Call) MountBasis() []byte {
-	if c.mount == nil || c.View.Membership.Level < state.MountCheckLevel {
+	if c.mount == nil || c.View.Membership.Level < feature.MountCheck {
 		return nil
 	}
 	return state.MountBasis(c.mount)

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -86,7 +86,7 @@ func (m *missingPolicies) wasReceived(name string) bool {
 // UnreportedPolicies returns those of a caller's policies that v lacks, and whose creation would not wait for this node.
 // The caller must not be served from v unless there are none.
 func (p *Proposer) UnreportedPolicies(v *View, names []string) []string {
-	if v.Membership.Level < stored.Release06Level || !p.replica.MayBeStale() {
+	if v.Membership.Level < feature.CreationsSkipBarrier || !p.replica.MayBeStale() {
 		return nil
 	}
 	return p.missing.unsent(v, names)

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -131,7 +132,7 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	p.awaitClockComparison(ctx)
 	numbered := *n
-	if v := p.replica.View(); v == nil || v.Membership.Level < state.CallerLevel {
+	if v := p.replica.View(); v == nil || v.Membership.Level < feature.CommandCaller {
 		numbered.Caller = nil // at this feature level, a node may run a build that cannot decode Caller
 	}
 	if err := p.lockNumbering(ctx); err != nil {

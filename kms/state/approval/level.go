@@ -1,8 +1,11 @@
 package approval
 
-import "github.com/signet-kms/signet/kms/state/stored"
+import (
+	"github.com/signet-kms/signet/kms/state/feature"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
 
-// The commands of this package gained fields at stored.Release07Level. Below that level, an identity loses its new
+// The commands of this package gained fields at feature.ApprovalBinding. Below that level, an identity loses its new
 // fields, so that approvals keep working during an upgrade. A rule keeps them, so its command is rejected instead of
 // silently protecting less.
 
@@ -10,11 +13,11 @@ func (r *Rule) minLevel() uint64 {
 	if r == nil {
 		return 0
 	}
-	return stored.LevelIf(r.Requester != nil || r.SameToken, stored.Release07Level)
+	return stored.LevelIf(r.Requester != nil || r.SameToken, feature.ApprovalBinding)
 }
 
 func (i *Identity) minLevel() uint64 {
-	return stored.LevelIf(i.Account != "" || i.Token != "", stored.Release07Level)
+	return stored.LevelIf(i.Account != "" || i.Token != "", feature.ApprovalBinding)
 }
 
 func (i *Identity) downgrade() {
@@ -30,7 +33,7 @@ func (c *SetRule) Downgrade(uint64) stored.Command { return c }
 
 // MinLevel returns the feature level of the newest field that is set.
 func (c *Create) MinLevel() uint64 {
-	return max(c.Requester.minLevel(), c.NewRule.minLevel(), stored.LevelIf(c.NextKID != "", stored.Release07Level))
+	return max(c.Requester.minLevel(), c.NewRule.minLevel(), stored.LevelIf(c.NextKID != "", feature.DeviceKeys))
 }
 
 // Downgrade drops the requester's account and token.
@@ -52,7 +55,7 @@ func (c *Vote) Downgrade(uint64) stored.Command {
 
 // MinLevel returns the feature level of the newest field that is set.
 func (c *Use) MinLevel() uint64 {
-	return max(c.Requester.minLevel(), stored.LevelIf(c.CountListed, stored.Release07Level))
+	return max(c.Requester.minLevel(), stored.LevelIf(c.CountListed, feature.ListedDigestsCount))
 }
 
 // Downgrade drops the requester's account and token, and doesn't count a listed digest.

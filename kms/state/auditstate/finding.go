@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -14,9 +15,6 @@ const (
 	maxRepaired = 16  // ranges in one Repair; joining them can cause another finding, but never hides one
 	MaxText     = 1024
 )
-
-// RepairLevel is the feature level that introduced Repair.
-const RepairLevel = stored.Release06Level
 
 // Problem is a place where a log contradicts its tree. The kinds are those of wire.AuditProblem.
 type Problem struct {
@@ -142,7 +140,9 @@ type Repaired struct {
 	Seqs    []Seqs `codec:"s"`
 }
 
-func (c *AddFindings) MinLevel() uint64 { return stored.LevelIf(len(c.Repairs) > 0, RepairLevel) }
+func (c *AddFindings) MinLevel() uint64 {
+	return stored.LevelIf(len(c.Repairs) > 0, feature.AuditRepairs)
+}
 
 // Downgrade drops the repairs. The first comparison after the upgrade reports them again.
 func (c *AddFindings) Downgrade(uint64) stored.Command {

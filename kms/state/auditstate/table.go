@@ -11,9 +11,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Level is the feature level that introduced the trees.
-const Level uint64 = 8
-
 // Tree is the hash tree over one audit directory of one incarnation of a node. See wire.AuditTree for
 // the meaning of its fields. Times are in Unix nanoseconds.
 type Tree struct {

@@ -18,7 +18,7 @@ const (
 	DefaultBatch   = "default-batch"
 )
 
-// NamesBatch reports whether a role's TokenType is one that needs VaultLevel.
+// NamesBatch reports whether a role's TokenType is one that needs feature.BatchTokens.
 func NamesBatch(tokenType string) bool { return tokenType == BatchType || tokenType == DefaultBatch }
 
 // Batch is the part of a batch token that is checked against the state. The token itself is not
@@ -42,7 +42,7 @@ type Batch struct {
 // its count, both as varints.
 //
 // The content of a batch token is its Batch, the creation time, the display name, the token role,
-// the list of bound addresses, and a list of metadata names and values. From stored.Release07Level, the
+// the list of bound addresses, and a list of metadata names and values. From feature.BatchTokenProofs, the
 // token's Proof follows as a text, unless it is empty.
 const (
 	batchFormat = 1

@@ -1,6 +1,7 @@
 package authstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -50,8 +51,6 @@ func (c *PutTokenRole) Apply(tx *Txn) error {
 	return nil
 }
 
-// TokenType was introduced at the same feature level as Basis, so setting it needs BasisLevel.
-
 func (c *PutTokenRole) MinLevel() uint64 {
 	shared := TokenSettings{TokenType: c.Role.TokenType, AliasMetadata: c.Role.AliasMetadata}
 	return max(c.Basis.MinLevel(), shared.minLevel())
@@ -75,7 +74,7 @@ type DeleteTokenRole struct {
 func (c *DeleteTokenRole) Apply(tx *Txn) error {
 	_, existed := tx.roles.Delete([]byte(c.Name))
 	tx.Result = existed
-	if existed && tx.AtLevel(2) {
+	if existed && tx.AtLevel(feature.RoleDeletionStopsRenewals) {
 		tx.endRenewals(namedGroup(byTokenRole, c.Name), func(t *Token) bool { return t.Role == c.Name })
 	}
 	return nil
@@ -86,10 +85,7 @@ type PutQuota struct {
 	Quota Quota `codec:"q"`
 }
 
-// ItemQuotaLevel is the feature level that introduced Quota.Items.
-const ItemQuotaLevel = 7
-
-func (c *PutQuota) MinLevel() uint64 { return stored.LevelIf(c.Quota.Items, ItemQuotaLevel) }
+func (c *PutQuota) MinLevel() uint64 { return stored.LevelIf(c.Quota.Items, feature.ItemQuotas) }
 
 // Downgrade keeps Items, so that the write is refused: without it the limit would allow more.
 func (c *PutQuota) Downgrade(uint64) stored.Command { return c }
@@ -117,7 +113,7 @@ func (c *DeleteQuota) Apply(tx *Txn) error {
 
 // putPolicy stores p and, from feature level 2, records the log index of the write.
 func (tx *Txn) putPolicy(p *Policy) {
-	if p.Index = 0; tx.AtLevel(2) {
+	if p.Index = 0; tx.AtLevel(feature.PolicyIndex) {
 		p.Index = tx.Index
 	}
 	tx.policies.Insert([]byte(p.Name), p)

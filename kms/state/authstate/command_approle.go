@@ -1,6 +1,7 @@
 package authstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -59,7 +60,7 @@ type DeleteAppRole struct {
 
 func (c *DeleteAppRole) Apply(tx *Txn) error {
 	existed := tx.RemoveRole(c.Name)
-	if existed && tx.AtLevel(2) {
+	if existed && tx.AtLevel(feature.RoleDeletionStopsRenewals) {
 		tx.endRenewalsOfRole(c.Name)
 	}
 	tx.Result = existed
@@ -168,7 +169,7 @@ func (c *LoginAppRole) Apply(tx *Txn) error {
 	if c.Token.Application != r.Application {
 		return stateerr.ErrLogin // the role moved to another application after the request read it
 	}
-	if m := mountOfRole(tx, r.Name); tx.AtLevel(stored.VaultLevel) && (m == nil || c.Token.Path != m.LoginPath()) {
+	if m := mountOfRole(tx, r.Name); tx.AtLevel(feature.Mounts) && (m == nil || c.Token.Path != m.LoginPath()) {
 		return stateerr.ErrLogin // the mount moved after the request read it
 	}
 	a, _ := tx.applications.Get([]byte(r.Application))

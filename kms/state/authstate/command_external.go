@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -20,15 +21,16 @@ type PutExternalConfig struct {
 func (c *PutExternalConfig) MinLevel() uint64 {
 	jwt := c.Config.JWT
 	if jwt != nil && slices.ContainsFunc(jwt.JWKS, func(set JWKSSource) bool { return set.CAOmitted }) {
-		return stored.Release07Level
+		return feature.OmittedJWKSCA
 	}
-	return stored.LevelIf(c.EndUnproven || jwt != nil && jwt.PairIssuers() != nil, stored.Release06Level)
+	return max(stored.LevelIf(c.EndUnproven, feature.UnprovenRenewals),
+		stored.LevelIf(jwt != nil && jwt.PairIssuers() != nil, feature.JWKSPairIssuers))
 }
 
 func (c *PutExternalConfig) Downgrade(level uint64) stored.Command {
 	d := *c
 	d.Config.JWT = c.Config.JWT.withoutCAOmitted()
-	if level < stored.Release06Level {
+	if level < feature.UnprovenRenewals {
 		d.EndUnproven = false
 	}
 	return &d
@@ -63,7 +65,8 @@ type PutExternalRole struct {
 func (c *PutExternalRole) MinLevel() uint64 {
 	audienceClaim := c.Role.JWT != nil && c.Role.JWT.AudienceClaim != ""
 	hasOCSP := c.Role.Cert != nil && c.Role.Cert.OCSP != nil
-	return max(stored.LevelIf(c.EndUnproven || audienceClaim || hasOCSP, stored.Release06Level), c.Role.minLevel())
+	return max(stored.LevelIf(c.EndUnproven, feature.UnprovenRenewals),
+		stored.LevelIf(audienceClaim, feature.AudienceClaim), stored.LevelIf(hasOCSP, feature.OCSP), c.Role.minLevel())
 }
 
 func (c *PutExternalRole) Downgrade(uint64) stored.Command { d := *c; d.EndUnproven = false; return &d }

@@ -1,6 +1,7 @@
 package authstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -37,7 +38,7 @@ func (c *RenewToken) Apply(tx *Txn) error {
 	if !ok || old.Expired(tx.Time) {
 		return stateerr.ErrTokenMissing
 	}
-	if !old.Renewable && tx.AtLevel(2) {
+	if !old.Renewable && tx.AtLevel(feature.RoleDeletionStopsRenewals) {
 		return stateerr.ErrStale // the token was renewable when the request checked it, but deleting its role has changed that
 	}
 	if err := tx.checkRoleBasis(c.Role, c.Basis); err != nil {
@@ -91,7 +92,7 @@ func (c *UseToken) Apply(tx *Txn) error {
 	case t.Uses == 0: // the token has no use limit
 	case t.Uses == 1:
 		t.Uses = 0
-		if !tx.AtLevel(2) {
+		if !tx.AtLevel(feature.ExhaustedTokens) {
 			tx.removeTree(c.Hash)
 			break
 		}
@@ -105,7 +106,7 @@ func (c *UseToken) Apply(tx *Txn) error {
 
 func (c *UseToken) ReplayResult(tx *Txn) any { return tx.tokenResult(c.Hash) }
 
-func (c *UseToken) MinLevel() uint64 { return stored.LevelIf(c.Keep != 0, 2) }
+func (c *UseToken) MinLevel() uint64 { return stored.LevelIf(c.Keep != 0, feature.ExhaustedTokens) }
 
 func (c *UseToken) Downgrade(uint64) stored.Command { return &UseToken{Hash: c.Hash} }
 
@@ -124,16 +125,12 @@ type RevokeToken struct {
 	Orphan bool   `codec:"o"`
 }
 
-// SessionEndLevel is the first feature level that removes console sessions with their token. Below it they
-// become orphans, which only requests refuse; see Token.IsOrphanedSession.
-const SessionEndLevel uint64 = 7
-
 func (c *RevokeToken) Apply(tx *Txn) error {
 	if _, ok := tx.tokens.Get(c.Hash); !ok {
 		return stateerr.ErrTokenMissing
 	}
 	if c.Orphan {
-		tx.orphanChildren(c.Hash, func(t *Token) bool { return !t.IsSession() || !tx.AtLevel(SessionEndLevel) })
+		tx.orphanChildren(c.Hash, func(t *Token) bool { return !t.IsSession() || !tx.AtLevel(feature.SessionsEndWithToken) })
 	}
 	tx.Result = tx.removeTree(c.Hash)
 	return nil

@@ -3,6 +3,7 @@ package authstate
 import (
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/tombstone"
@@ -105,7 +106,7 @@ func (m *merger) mergeAppRoles() {
 		own, there := m.approles.Get(path)
 		if there {
 			r.RoleID = own.RoleID
-			if m.AtLevel(2) && m.blocked(own.Application) {
+			if m.AtLevel(feature.MergedRestrictions) && m.blocked(own.Application) {
 				r.Application = own.Application
 			}
 		}

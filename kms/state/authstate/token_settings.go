@@ -1,6 +1,9 @@
 package authstate
 
-import "github.com/signet-kms/signet/kms/state/stored"
+import (
+	"github.com/signet-kms/signet/kms/state/feature"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
 
 // TokenSettings describe the tokens that a login yields. [AppRole] and [ExternalRole] embed them, and the codec stores
 // them among the role's own fields, so a new codec name must be unused in both.
@@ -21,6 +24,7 @@ type TokenSettings struct {
 
 // minLevel returns the feature level that the settings need.
 func (s *TokenSettings) minLevel() uint64 {
-	return max(stored.LevelIf(s.TokenType != "", stored.BasisLevel), stored.LevelIf(NamesBatch(s.TokenType), stored.VaultLevel),
-		stored.LevelIf(len(s.AliasMetadata) != 0, stored.Release06Level))
+	return max(stored.LevelIf(s.TokenType != "", feature.StoredAsWritten),
+		stored.LevelIf(NamesBatch(s.TokenType), feature.BatchTokens),
+		stored.LevelIf(len(s.AliasMetadata) != 0, feature.AliasMetadata))
 }

@@ -1,6 +1,6 @@
 package clusterstate
 
-import "github.com/signet-kms/signet/kms/state/stored"
+import "github.com/signet-kms/signet/kms/state/feature"
 
 // MaxLag is how far the wall clock may be behind replicated time, in nanoseconds, before the distance is recorded.
 // Across a smaller difference, replicated time stands still until the clock has caught up.
@@ -34,7 +34,7 @@ func (s *Table) ClockAt(wall, idle int64) Clock {
 		return Clock{Now: now, Outside: now}
 	case wall < earliestClock:
 		return Clock{Now: s.Time, Outside: s.WallTime(), Ahead: s.Ahead, Lag: lag, Unset: true}
-	case !s.AtLevel(stored.Release08Level):
+	case !s.AtLevel(feature.TimeAhead):
 		return Clock{Now: s.Time, Outside: s.Time, Lag: lag, NeedsLevel: true}
 	}
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 func TestADistanceThatIsMeasuredTwiceChangesOnce(t *testing.T) {
@@ -34,7 +34,7 @@ func TestClockAt(t *testing.T) {
 		day    = 24 * 60 * minute
 		future = today + 100*day
 	)
-	current := Membership{Level: stored.Release08Level}
+	current := Membership{Level: feature.TimeAhead}
 	steady := Table{Time: today, Membership: current}
 	leapt := Table{Time: future, Leapt: future, Membership: current}
 	ahead := Table{Time: future, Leapt: future, Ahead: 100 * day, AheadSince: today, Membership: current}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -17,7 +18,7 @@ type Membership struct {
 	JoinTokens []JoinToken   `codec:"j,omitempty"`
 	Level      uint64        `codec:"l,omitempty"` // the cluster's feature level; never decreases
 	Autopilot  *Autopilot    `codec:"a,omitempty"` // nil means DefaultAutopilot
-	Departed   int64         `codec:"d,omitempty"` // when a node was last removed at DepartureLevel or above, in Unix nanoseconds
+	Departed   int64         `codec:"d,omitempty"` // when a node was last removed at feature.Departures or above, in Unix nanoseconds
 }
 
 // JoinToken lets one node join the cluster once, or, as a standing token, each of several nodes any number of
@@ -136,17 +137,15 @@ type SetMembership struct {
 	Dismissed   []string      `codec:"x,omitempty"` // ids of nodes that an operator removed, which no existing standing token admits again
 }
 
-// DepartureLevel is the feature level that introduced SetMembership.Departure.
-const DepartureLevel uint64 = 8
-
 func (c *SetMembership) MinLevel() uint64 {
-	return max(stored.LevelIf(c.Departure, DepartureLevel), stored.LevelIf(c.Node != "" || len(c.Dismissed) > 0, stored.PlatformLevel))
+	return max(stored.LevelIf(c.Departure, feature.Departures),
+		stored.LevelIf(c.Node != "" || len(c.Dismissed) > 0, feature.StandingJoinTokens))
 }
 
 // Downgrade keeps Node, so that a join with a standing token is refused.
 func (c *SetMembership) Downgrade(level uint64) stored.Command {
 	d := *c
-	d.Departure, d.Dismissed = c.Departure && level >= DepartureLevel, nil
+	d.Departure, d.Dismissed = c.Departure && level >= feature.Departures, nil
 	return &d
 }
 
@@ -190,7 +189,7 @@ type CreateJoinToken struct {
 }
 
 func (c *CreateJoinToken) MinLevel() uint64 {
-	return stored.LevelIf(c.Token.Standing() || len(c.Token.Admitted) > 0, stored.PlatformLevel)
+	return stored.LevelIf(c.Token.Standing() || len(c.Token.Admitted) > 0, feature.StandingJoinTokens)
 }
 
 // Downgrade drops nothing: a standing token is refused until all members know them.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -19,7 +20,7 @@ const (
 
 // MaxRestorable returns the size in bytes of the largest backup that a cluster at the given feature level can restore.
 func MaxRestorable(level uint64) int64 {
-	if level < 2 {
+	if level < feature.LargeRestores {
 		return piecesAtLevel1 * StagedPiece
 	}
 	return MaxStagedPieces * StagedPiece
@@ -131,7 +132,9 @@ func (c *StageRestore) Apply(tx *Txn) error {
 	return nil
 }
 
-func (c *StageRestore) MinLevel() uint64 { return stored.LevelIf(c.Of > piecesAtLevel1, 2) }
+func (c *StageRestore) MinLevel() uint64 {
+	return stored.LevelIf(c.Of > piecesAtLevel1, feature.LargeRestores)
+}
 
 func (c *StageRestore) Downgrade(uint64) stored.Command { return c } // all feature levels know every field, so none is dropped
 

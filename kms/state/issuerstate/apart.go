@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // An outbound issuer's profiles may leave out client_id and jti, so it must not be able to make an ordinary issuer's
@@ -19,7 +19,7 @@ import (
 // checkApart checks that v, as a version of i, shares nothing with an issuer of the other kind, or a foreign one. Errors:
 // ErrIssuerIsForeign, ErrIssOfOtherKind, ErrKeyOfOtherKind.
 func (tx *Txn) checkApart(i *Issuer, v *keystate.KeyVersion) error {
-	if !tx.AtLevel(stored.TokensLevel) {
+	if !tx.AtLevel(feature.OutboundIssuers) {
 		return nil
 	}
 	if err := tx.CheckNotForeign(i.Name, i.IssOf(v)); err != nil {
@@ -59,7 +59,7 @@ func issValues(i *Issuer, v *keystate.KeyVersion) (values []string) {
 // reserve keeps what i has from issuers of the other kind after its destruction: its keys permanently, and its iss
 // until its last token has expired. A partner's iss cannot be chosen, so a mistake must not block it for ever.
 func (tx *Txn) reserve(i *Issuer) {
-	if !tx.AtLevel(stored.TokensLevel) {
+	if !tx.AtLevel(feature.OutboundIssuers) {
 		return
 	}
 	expired := i.Deleted + i.Lifetime(tx.Membership.Level, &keystate.KeyVersion{})
@@ -76,7 +76,7 @@ func (tx *Txn) reserve(i *Issuer) {
 // reserveKey is reserve for the key of a version whose record is about to go. A generated key needs no entry,
 // because nobody can have it to import.
 func (tx *Txn) reserveKey(outbound bool, v *keystate.KeyVersion) {
-	if tx.AtLevel(stored.TokensLevel) && v.Imported && len(v.Identity()) != 0 {
+	if tx.AtLevel(feature.OutboundIssuers) && v.Imported && len(v.Identity()) != 0 {
 		tx.Revocations.Put(new(tx.keyID(outbound, v)), revocation.Forever, revocation.MarkRevoked)
 	}
 }

@@ -1,6 +1,7 @@
 package issuerstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -9,7 +10,7 @@ import (
 // banKID prevents a key version's kid from being imported again under the same issuer URL. The ban lasts until the tokens
 // signed by that version have expired, and is permanent if the version is compromised.
 func (tx *Txn) banKID(i *Issuer, v *keystate.KeyVersion) {
-	if !tx.AtLevel(2) || v.KID == "" {
+	if !tx.AtLevel(feature.KeyBans) || v.KID == "" {
 		return
 	}
 	until := revocation.Forever
@@ -77,7 +78,7 @@ func (tx *Txn) banIssuerKIDs(i *Issuer) {
 		if v.Compromised != 0 || !i.ByURL {
 			tx.banKID(i, v)
 		}
-		if v.Imported && !i.ByURL && tx.AtLevel(3) {
+		if v.Imported && !i.ByURL && tx.AtLevel(feature.ImportedKeyRevocations) {
 			key := tx.RevocationKey(i.URL)
 			id := key.NeedsKID(v.Public)
 			tx.Revocations.Put(&id, tx.retentionForIssuer(i), revocation.MarkRevoked)

@@ -1,6 +1,7 @@
 package issuerstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -19,7 +20,7 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 	i, k, v := c.Issuer, c.Key, c.Version
 	if m := tx.Mounts.Live(i.Mount); m == nil {
 		return stateerr.ErrMountMissing
-	} else if m.Path != mounts.IssuerMount && tx.AtLevel(stored.VaultLevel) {
+	} else if m.Path != mounts.IssuerMount && tx.AtLevel(feature.Mounts) {
 		return stateerr.ErrStale // the mount moved after the request read it
 	}
 	if err := tx.CheckNotForeign(i.Name, i.URL); err != nil {
@@ -68,7 +69,7 @@ func (c *CreateIssuer) newIssuer(tx *Txn) Issuer {
 	i.Revision = 0
 	i.Marks = i.BaseMarks()
 	i.Deleted = 0
-	i.ByURL = tx.AtLevel(2) && !i.Outbound
+	i.ByURL = tx.AtLevel(feature.RevocationsByURL) && !i.Outbound
 	return i
 }
 
@@ -76,7 +77,7 @@ func (c *CreateIssuer) newIssuer(tx *Txn) Issuer {
 func (tx *Txn) putNewVersion(i *Issuer, v *keystate.KeyVersion) {
 	tx.PutVersion(v)
 
-	if v.MayHaveSignedElsewhere() && tx.AtLevel(2) && !i.Outbound {
+	if v.MayHaveSignedElsewhere() && tx.AtLevel(feature.FormerTTL) && !i.Outbound {
 		tx.extendRevokedBefore(i) // existing revocations must outlast the tokens that the imported key signed
 	}
 	if v.Device != nil {
@@ -87,8 +88,10 @@ func (tx *Txn) putNewVersion(i *Issuer, v *keystate.KeyVersion) {
 func (c *CreateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer.Name)) }
 
 func (c *CreateIssuer) MinLevel() uint64 {
-	return max(c.Key.MinLevel(), c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel), stored.LevelIf(c.Issuer.Outbound, stored.TokensLevel),
-		stored.LevelIf(c.Issuer.EndSessionEndpoint != "", stored.Release06Level))
+	return max(c.Key.MinLevel(), c.Version.MinLevel(),
+		stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", feature.OAuth),
+		stored.LevelIf(c.Issuer.Outbound, feature.OutboundIssuers),
+		stored.LevelIf(c.Issuer.EndSessionEndpoint != "", feature.EndSessionEndpoint))
 }
 
 func (c *CreateIssuer) Downgrade(level uint64) stored.Command {
@@ -107,8 +110,8 @@ type ConfigIssuer struct {
 	Lead            *int64  `codec:"d,omitempty"`
 	Period          *int64  `codec:"p,omitempty"`
 	DeletionAllowed *bool   `codec:"b,omitempty"`
-	Authorization   *string `codec:"a,omitempty"` // the authorization endpoint; needs GrantLevel
-	EndSession      *string `codec:"e,omitempty"` // the end session endpoint; needs Release06Level
+	Authorization   *string `codec:"a,omitempty"` // the authorization endpoint; needs feature.OAuth
+	EndSession      *string `codec:"e,omitempty"` // the end session endpoint; needs feature.EndSessionEndpoint
 	stored.Basis
 }
 
@@ -148,13 +151,13 @@ func (c *ConfigIssuer) Apply(tx *Txn) error {
 func (c *ConfigIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Name)) }
 
 func (c *ConfigIssuer) MinLevel() uint64 {
-	return max(c.Basis.MinLevel(), stored.LevelIf(c.Authorization != nil, stored.GrantLevel),
-		stored.LevelIf(c.EndSession != nil, stored.Release06Level))
+	return max(c.Basis.MinLevel(), stored.LevelIf(c.Authorization != nil, feature.OAuth),
+		stored.LevelIf(c.EndSession != nil, feature.EndSessionEndpoint))
 }
 
 func (c *ConfigIssuer) Downgrade(level uint64) stored.Command {
 	d := *c
-	if level < stored.BasisLevel {
+	if level < feature.Basis {
 		d.Basis = stored.Basis{}
 	}
 	return &d
@@ -190,7 +193,7 @@ func (c *DeleteIssuer) Apply(tx *Txn) error {
 	return nil
 }
 
-func (c *DeleteIssuer) MinLevel() uint64 { return stored.LevelIf(c.Sum != nil, stored.MountBasisLevel) }
+func (c *DeleteIssuer) MinLevel() uint64 { return stored.LevelIf(c.Sum != nil, feature.MountBasis) }
 
 func (c *DeleteIssuer) Downgrade(uint64) stored.Command { d := *c; d.Basis = stored.Basis{}; return &d }
 
@@ -243,12 +246,12 @@ func (c *PutProfile) Apply(tx *Txn) error {
 }
 
 func (c *PutProfile) MinLevel() uint64 {
-	return max(c.Basis.MinLevel(), stored.LevelIf(c.Profile.OpenID, stored.TokensLevel))
+	return max(c.Basis.MinLevel(), stored.LevelIf(c.Profile.OpenID, feature.IDTokens))
 }
 
 func (c *PutProfile) Downgrade(level uint64) stored.Command {
 	d := *c
-	if d.Profile.OpenID = false; level < stored.BasisLevel {
+	if d.Profile.OpenID = false; level < feature.Basis {
 		d.Basis = stored.Basis{}
 	}
 	return &d

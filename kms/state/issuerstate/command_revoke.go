@@ -3,6 +3,7 @@ package issuerstate
 import (
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -131,7 +132,7 @@ func (c *RevokeIssued) DatedUntil(seconds int64) stored.Command {
 
 func (c *RevokeIssued) MinLevel() uint64 {
 	grants := slices.ContainsFunc(c.Entries, func(e Revocation) bool { return len(e.Grant) != 0 })
-	return max(stored.LevelIf(c.Dated != 0, 2), stored.LevelIf(grants, stored.GrantLevel))
+	return max(stored.LevelIf(c.Dated != 0, feature.DatedRevocations), stored.LevelIf(grants, feature.OAuth))
 }
 
 // Downgrade keeps the entries for grants, so that the command is refused instead of revoking less.

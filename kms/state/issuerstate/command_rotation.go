@@ -3,6 +3,7 @@ package issuerstate
 import (
 	"cmp"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -61,13 +62,13 @@ func (c *RotateIssuer) Apply(tx *Txn) error {
 func (c *RotateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer)) }
 
 func (c *RotateIssuer) MinLevel() uint64 {
-	return max(c.Version.MinLevel(), stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel))
+	return max(c.Version.MinLevel(), stored.LevelIf(c.Sum != nil, feature.RotationBasis))
 }
 
 func (c *RotateIssuer) Downgrade(level uint64) stored.Command {
 	older := *c
 	older.Version.DropFieldsAbove(level)
-	if level < stored.RotationBasisLevel {
+	if level < feature.RotationBasis {
 		older.Basis = stored.Basis{}
 	}
 	return &older
@@ -133,7 +134,7 @@ func (c *CancelRotation) Apply(tx *Txn) error {
 func (c *CancelRotation) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer)) }
 
 func (c *CancelRotation) MinLevel() uint64 {
-	return stored.LevelIf(c.Number != 0, stored.RotationBasisLevel)
+	return stored.LevelIf(c.Number != 0, feature.RotationBasis)
 }
 
 func (c *CancelRotation) Downgrade(uint64) stored.Command { return &CancelRotation{Issuer: c.Issuer} }
@@ -186,7 +187,7 @@ func (c *CompromiseVersion) Apply(tx *Txn) error {
 	switch {
 	case v == nil:
 		return stateerr.ErrKeyMissing
-	case v.MayReportLeak() && tx.AtLevel(stored.Release08Level):
+	case v.MayReportLeak() && tx.AtLevel(feature.DestroyedVersionLeaks):
 		leaked := *v
 		leaked.Compromised = tx.Time
 		tx.PutVersion(&leaked)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -137,7 +138,7 @@ func (c *PutForeign) Apply(tx *Txn) error {
 }
 
 func (c *PutForeign) MinLevel() uint64 {
-	return stored.LevelIf(c.Rules.AudienceClaim != "", stored.Release06Level)
+	return stored.LevelIf(c.Rules.AudienceClaim != "", feature.AudienceClaim)
 }
 
 // Downgrade drops nothing, because the issuer would then accept other tokens.

@@ -3,6 +3,7 @@ package issuerstate
 import (
 	"cmp"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -135,7 +136,7 @@ func (i *Issuer) ServedMaxAge(pending *keystate.KeyVersion, now int64) int64 {
 // includes the largest nbf offset, because a token's TTL counts from its nbf. level is the cluster's feature level.
 func (i *Issuer) Lifetime(level uint64, v *keystate.KeyVersion) int64 {
 	ttl := i.Marks.TTL
-	if v.MayHaveSignedElsewhere() && level >= 2 { // v may have signed longer-lived tokens before it was imported
+	if v.MayHaveSignedElsewhere() && level >= feature.FormerTTL { // v may have signed longer-lived tokens before it was imported
 		former := v.FormerTTL
 		if former == 0 {
 			former = MaxFormerTTL

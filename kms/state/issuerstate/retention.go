@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -58,7 +59,7 @@ func (tx *Txn) RetentionForRevocation(i *Issuer) uint32 {
 	until := tx.retentionForIssuer(i)
 	for _, v := range tx.VersionsOf(i.Mount, i.Name) {
 		inUse := v.State == keystate.Pending || v.State == keystate.Active || v.State == keystate.Suspended
-		if v.MayHaveSignedElsewhere() && tx.AtLevel(3) && inUse {
+		if v.MayHaveSignedElsewhere() && tx.AtLevel(feature.ImportedKeyRevocations) && inUse {
 			return max(until, tx.maxRetention())
 		}
 	}
@@ -103,7 +104,7 @@ func (tx *Txn) RevokeApplicationJWTs(name string, before int64) {
 		id := key.Application(name)
 		tx.Revocations.Put(&id, tx.RetentionForRevocation(i), revocation.MarkRevokedBefore|revocation.Mark(before))
 	}
-	if !tx.AtLevel(3) {
+	if !tx.AtLevel(feature.ApplicationRevocationForAllIssuers) {
 		return
 	}
 	// Also revoke JWTs from destroyed and lost issuers, which would verify again after an import or a restore.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
@@ -12,7 +13,7 @@ import (
 // attacker could still sign with it. A symmetric key is identified by its fingerprint, if it has
 // one.
 func (tx *Txn) BanKey(v *KeyVersion) {
-	if tx.AtLevel(2) && len(v.Identity()) != 0 {
+	if tx.AtLevel(feature.KeyBans) && len(v.Identity()) != 0 {
 		scope := ""
 		if v.Imported && v.PublicOnly() { // anybody can import a public key, so its ban holds only on its mount
 			scope = v.Mount
@@ -41,8 +42,8 @@ func (tx *Txn) ReportLeak(v *KeyVersion) {
 }
 
 // BanCompromisedKeys bans the key of every compromised version from being imported again. It is needed because clusters
-// below feature level 2 recorded no ban when a version was compromised. Do not call it for a state of VaultLevel, where
-// a destroyed version may have had only a public key.
+// below feature level 2 recorded no ban when a version was compromised. Do not call it for a state at or above
+// feature.AllCompromisedKeysBanned, where a destroyed version may have had only a public key.
 func (tx *Txn) BanCompromisedKeys(versions *btree.Node[*KeyVersion]) {
 	versions.Walk(func(_ []byte, v *KeyVersion) bool {
 		if v.Compromised != 0 {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -15,9 +16,6 @@ type RestoreKey struct {
 	Backup KeyBackup `codec:"b"`
 	Force  bool      `codec:"f,omitempty"`
 }
-
-// ProofLevel is the feature level from which RestoreKey checks KeyBackup.Unproven itself.
-const ProofLevel uint64 = 7
 
 func (c *RestoreKey) MinLevel() uint64 {
 	level := c.Backup.Key.MinLevel()
@@ -53,7 +51,7 @@ func (c *RestoreKey) Apply(tx *Txn) error {
 		return stateerr.ErrKeyExists
 	case b.Conflict(own, version) != "":
 		return stateerr.ErrVersionConflict
-	case tx.AtLevel(ProofLevel) && b.Unproven(own, version) != "":
+	case tx.AtLevel(feature.KeyRestoreProof) && b.Unproven(own, version) != "":
 		return stateerr.ErrVersionConflict
 	default:
 		k = *b.Updated(own)
@@ -114,7 +112,7 @@ type AmendVersion struct {
 }
 
 func (c *AmendVersion) MinLevel() uint64 {
-	return stored.LevelIf(c.JWTKID != "", stored.Release07Level)
+	return stored.LevelIf(c.JWTKID != "", feature.JWTKID)
 }
 
 func (c *AmendVersion) Downgrade(uint64) stored.Command { return c } // as for CreateKey

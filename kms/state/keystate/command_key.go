@@ -1,6 +1,7 @@
 package keystate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -52,7 +53,7 @@ func (c *CreateKey) Apply(tx *Txn) error {
 func (c *CreateKey) ReplayResult(tx *Txn) any { return stored.Result(tx.Key(c.Key.Mount, c.Key.Name)) }
 
 func (c *CreateKey) MinLevel() uint64 {
-	if level := max(c.Key.MinLevel(), c.Version.MinLevel()); level >= stored.VaultLevel {
+	if level := max(c.Key.MinLevel(), c.Version.MinLevel()); level >= feature.VaultTransit {
 		return level
 	}
 	return 0
@@ -120,18 +121,18 @@ func (c *RotateKey) ReplayResult(tx *Txn) any {
 }
 
 func (c *RotateKey) MinLevel() uint64 {
-	return max(stored.LevelIf(c.Version.MinLevel() >= stored.VaultLevel, c.Version.MinLevel()),
-		stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel), stored.LevelIf(c.NoLead, stored.Release06Level),
-		stored.LevelIf(c.Approval != "", stored.Release07Level))
+	return max(stored.LevelIf(c.Version.MinLevel() >= feature.VaultTransit, c.Version.MinLevel()),
+		stored.LevelIf(c.Sum != nil, feature.RotationBasis), stored.LevelIf(c.NoLead, feature.EarlyActivation),
+		stored.LevelIf(c.Approval != "", feature.DeviceKeys))
 }
 
 // Downgrade keeps the version's fields, as for CreateKey.
 func (c *RotateKey) Downgrade(level uint64) stored.Command {
 	d := *c
-	if level < stored.Release06Level {
+	if level < feature.EarlyActivation {
 		d.NoLead = false
 	}
-	if level < stored.RotationBasisLevel {
+	if level < feature.RotationBasis {
 		d.Basis = stored.Basis{}
 	}
 	return &d
@@ -165,7 +166,7 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 	k := *old
 	if c.MinDecryption != nil {
 		k.MinDecryption = max(*c.MinDecryption, k.MinAvailable)
-		if *c.MinDecryption != 0 && tx.AtLevel(2) && k.MinAvailable == tx.FirstVersion(k.Mount, k.Name) {
+		if *c.MinDecryption != 0 && tx.AtLevel(feature.MinDecryptionOfRecreatedKeys) && k.MinAvailable == tx.FirstVersion(k.Mount, k.Name) {
 			// A recreated key continues its predecessor's version numbers, so MinAvailable can exceed 1 although
 			// nothing was trimmed. In that case, store the requested value even if it is below MinAvailable.
 			k.MinDecryption = *c.MinDecryption
@@ -197,12 +198,12 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 
 func (c *ConfigKey) MinLevel() uint64 {
 	if c.PublicJWKS != nil {
-		return stored.Release08Level
+		return feature.PublicJWKS
 	}
 	if c.LatestIsSigning != nil {
-		return stored.Release07Level
+		return feature.LatestIsSigning
 	}
-	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags || len(c.Tags) != 0, stored.TokensLevel)
+	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags || len(c.Tags) != 0, feature.KeyLabels)
 }
 
 // Downgrade drops only a request to turn off a setting that can't be on yet. The other new fields stay, so that the
@@ -211,10 +212,10 @@ func (c *ConfigKey) Downgrade(level uint64) stored.Command {
 	turnsOff := func(setting *bool) bool { return setting != nil && !*setting }
 
 	older := *c
-	if level < stored.Release07Level && turnsOff(c.LatestIsSigning) {
+	if level < feature.LatestIsSigning && turnsOff(c.LatestIsSigning) {
 		older.LatestIsSigning = nil
 	}
-	if level < stored.Release08Level && turnsOff(c.PublicJWKS) {
+	if level < feature.PublicJWKS && turnsOff(c.PublicJWKS) {
 		older.PublicJWKS = nil
 	}
 	return &older
@@ -255,7 +256,7 @@ func (c *DeleteKey) Apply(tx *Txn) error {
 
 func (c *DeleteKey) ReplayResult(tx *Txn) any { return stored.Result(tx.Key(c.Mount, c.Name)) }
 
-func (c *DeleteKey) MinLevel() uint64 { return stored.LevelIf(c.Sum != nil, stored.MountBasisLevel) }
+func (c *DeleteKey) MinLevel() uint64 { return stored.LevelIf(c.Sum != nil, feature.MountBasis) }
 
 func (c *DeleteKey) Downgrade(uint64) stored.Command { d := *c; d.Basis = stored.Basis{}; return &d }
 

@@ -1,6 +1,7 @@
 package keystate
 
 import (
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -14,7 +15,7 @@ type ActivateVersion struct {
 	Early  bool   `codec:"e,omitempty"` // an operator has asked to skip the rest of the lead time
 }
 
-func (c *ActivateVersion) MinLevel() uint64 { return stored.LevelIf(c.Early, stored.Release06Level) }
+func (c *ActivateVersion) MinLevel() uint64 { return stored.LevelIf(c.Early, feature.EarlyActivation) }
 
 func (c *ActivateVersion) Downgrade(uint64) stored.Command { return c }
 

@@ -3,8 +3,8 @@ package keystate
 import (
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Limits on the number of encryptions by one key version, summed over all nodes. NIST SP 800-38D,
@@ -93,16 +93,16 @@ func (k *Key) Labelled() Labels {
 // MinLevel returns the lowest cluster feature level that supports every field set in k.
 func (k *Key) MinLevel() uint64 {
 	if k.PublicJWKS {
-		return stored.Release08Level
+		return feature.PublicJWKS
 	}
 	if k.LatestIsSigning || k.OnDevice() {
-		return stored.Release07Level
+		return max(feature.LatestIsSigning, feature.DeviceKeys)
 	}
 	if k.Labels != nil || k.Outbound {
-		return stored.TokensLevel
+		return max(feature.KeyLabels, feature.OutboundIssuers)
 	}
 	if k.Derived || k.Convergent {
-		return stored.VaultLevel
+		return feature.VaultTransit
 	}
 	return 0
 }

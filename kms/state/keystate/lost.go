@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// LostLevel is the feature level that tells lost keys and versions from destroyed ones, and whose
-// tombstones identify each version and list the mounts.
-const LostLevel uint64 = 7
-
 // LostKey describes a key that a disaster-recovery restore knew only from the tombstones. Nobody
 // destroyed it, so a later backup may bring it back, with the restrictions recorded here. That ends
 // when another key takes its name.

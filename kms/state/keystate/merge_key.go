@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // mergeKeys merges each key in the backup. Keys created after the backup are unchanged.
@@ -50,7 +50,7 @@ func (m *merger) restoresForbidden(own, o *Key) bool {
 // mayHaveErasedWrappingKey reports whether a mount may have been disabled since the backup, which erases its wrapping key. An
 // undelete counts as a move. Leaving the key out costs little, because the mount makes a new one on demand.
 func (m *merger) mayHaveErasedWrappingKey(mount string) bool {
-	return m.AtLevel(LostLevel) && (m.predatesRebuild() || m.Mounts.Live(mount).MoveID != m.backup.Mounts.Find(mount).MoveID)
+	return m.AtLevel(feature.LostKeys) && (m.predatesRebuild() || m.Mounts.Live(mount).MoveID != m.backup.Mounts.Find(mount).MoveID)
 }
 
 // restoreKey restores a key that the cluster lost, meaning that the key is missing but was never destroyed. An issuer
@@ -86,10 +86,10 @@ func (m *merger) restoreVersion(o *KeyVersion) {
 		v.Encryptions = max(v.Encryptions, RotateEncryptions)
 	}
 	if m.predatesRebuild() {
-		if m.AtLevel(2) && o.SuspendedBy(m.backup.Cluster.DisasterRecovery) { // the backup's version is still suspended from an earlier disaster-recovery restore
+		if m.AtLevel(feature.MergedRestrictions) && o.SuspendedBy(m.backup.Cluster.DisasterRecovery) { // the backup's version is still suspended from an earlier disaster-recovery restore
 			v.State = o.StateWhenEnabled()
 		}
-		if m.AtLevel(3) {
+		if m.AtLevel(feature.MergedPendingAndDroppedVersions) {
 			v = *m.issuers.RetiredIfDueInBackup(&v)
 		}
 		disableAsRestored(&v, m.DisasterRecovery, m.Time)
@@ -162,7 +162,7 @@ func (m *merger) mergeVersions(k, o *Key) {
 			if v.State != Destroyed {
 				m.report.Versions.Withheld.Add(m.versionName(v))
 			}
-		case KnownToDiffer(own, v), own.KID != v.KID && !m.AtLevel(LostLevel), own.IsLost() && forked:
+		case KnownToDiffer(own, v), own.KID != v.KID && !m.AtLevel(feature.LostKeys), own.IsLost() && forked:
 			forked = true
 			m.report.Versions.Withheld.Add(m.versionName(v))
 		case own.IsLost():
@@ -176,7 +176,7 @@ func (m *merger) mergeVersions(k, o *Key) {
 				m.report.Versions.Withheld.Add(m.versionName(v))
 			}
 		default:
-			if m.AtLevel(2) && SurvivesBackup(own, k, v) {
+			if m.AtLevel(feature.MergedRestrictions) && SurvivesBackup(own, k, v) {
 				v = withBackupLimits(own, v)
 			}
 			m.mergeVersion(k, own, v)
@@ -195,7 +195,7 @@ func (m *merger) mergeVersions(k, o *Key) {
 	switch {
 	case signer != nil && k.Outbound:
 		m.mergeOutboundSigner(k, signer, o)
-	case signer != nil && m.AtLevel(2):
+	case signer != nil && m.AtLevel(feature.MergedRestrictions):
 		m.mergeSigner(k, signer, o)
 	}
 	m.keepSignerOnDevice(k, o, signerNumber)
@@ -214,7 +214,7 @@ func (m *merger) misfits(k *Key, v *KeyVersion) bool {
 // eraseCompromised destroys the versions of an issuer's key whose kids the backup bans permanently. The ban shows that a
 // version was compromised, even though the backup no longer holds the version itself.
 func (m *merger) eraseCompromised(k *Key) {
-	if k.Issuer == "" || !m.AtLevel(3) {
+	if k.Issuer == "" || !m.AtLevel(feature.MergedPendingAndDroppedVersions) {
 		return
 	}
 	for _, v := range m.VersionsOf(k.Mount, k.Name) {
@@ -261,7 +261,7 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 			v.Iss, v.PartnerKID = cmp.Or(own.Iss, o.Iss), cmp.Or(own.PartnerKID, o.PartnerKID)
 		}
 	}
-	if v.State == Destroyed && m.AtLevel(stored.Release08Level) { // either copy may have been reported as compromised
+	if v.State == Destroyed && m.AtLevel(feature.DestroyedVersionLeaks) { // either copy may have been reported as compromised
 		v.Compromised = cmp.Or(own.Compromised, o.Compromised)
 	}
 	v.Encryptions = max(own.Encryptions, o.Encryptions)

@@ -39,7 +39,7 @@ func (m *merger) predatesRebuild() bool {
 }
 
 // KnownToDiffer reports whether two records with one version number are of different keys or algorithms, or
-// only one is in a device. A placeholder from tombstones below LostLevel may lack a kid.
+// only one is in a device. A placeholder from tombstones below feature.LostKeys may lack a kid.
 func KnownToDiffer(a, b *KeyVersion) bool {
 	x, y := cmp.Or(a.KID, a.LostKID), cmp.Or(b.KID, b.LostKID)
 	otherAlg := a.Alg != b.Alg || a.Alg != "" && a.Type != b.Type

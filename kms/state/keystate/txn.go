@@ -5,6 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -74,7 +75,7 @@ func (tx *Txn) EraseKey(k *Key) {
 	}
 	tx.keys.Delete(path)
 	destroyed := tx.Time
-	if tx.AtLevel(stored.Release08Level) { // a merge compares the two, and a reset of the time leaves Created ahead
+	if tx.AtLevel(feature.TimeReset) { // a merge compares the two, and a reset of the time leaves Created ahead
 		destroyed = max(destroyed, k.Created)
 	}
 	tx.PutTombstone(&Tombstone{Mount: k.Mount, Name: k.Name, Last: k.Latest, Destroyed: destroyed, KIDs: tx.usedKIDs(k)})
@@ -84,7 +85,7 @@ func (tx *Txn) EraseKey(k *Key) {
 // usedKIDs returns the kids to remember in a destroyed key's tombstone, so that they are not reused. These are the kids of the
 // issuer that owns the key, if any, and of earlier issuers with the same name.
 func (tx *Txn) usedKIDs(k *Key) (kids []string) {
-	if k.Issuer == "" && !tx.AtLevel(2) {
+	if k.Issuer == "" && !tx.AtLevel(feature.KeyBans) {
 		return nil
 	}
 	if t, ok := tx.tombstones.Get(AppendKeyPath(nil, k.Mount, k.Name)); ok {

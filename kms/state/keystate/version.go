@@ -6,8 +6,8 @@ import (
 	"crypto/sha256"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // KeyVersion is one version of a key.
@@ -132,29 +132,29 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
 	case v.Device != nil && v.Type == Ed25519: // an older node would reject the command that the others apply
-		return stored.Release08Level
+		return feature.Ed25519DeviceKeys
 	case v.JWTKID != "" || len(v.SecretSum) != 0 || v.Device != nil:
-		return stored.Release07Level
+		return max(feature.JWTKID, feature.SecretSums, feature.DeviceKeys)
 	case v.OpenPGP != nil:
-		return stored.Release06Level
+		return feature.OpenPGP
 	case v.Alg != "" || v.Iss != "" || v.PartnerKID != "":
-		return stored.TokensLevel
+		return max(feature.AlgorithmPerVersion, feature.OutboundIssuers)
 	case v.Type.MLDSA() || len(v.Certificates) != 0 || v.Imported && v.PublicOnly():
-		return stored.VaultLevel
+		return max(feature.MLDSAKeys, feature.VaultTransit)
 	case len(v.Fingerprint) != 0:
-		return 3
+		return feature.Fingerprints
 	case v.FormerTTL != 0:
-		return 2
+		return feature.FormerTTL
 	}
 	return 0
 }
 
 // DropFieldsAbove clears the fields introduced after the given feature level.
 func (v *KeyVersion) DropFieldsAbove(level uint64) {
-	if level < 2 {
+	if level < feature.FormerTTL {
 		v.FormerTTL = 0
 	}
-	if level < 3 {
+	if level < feature.Fingerprints {
 		v.Fingerprint = nil
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -197,7 +198,7 @@ func (tx Txn) Merge(backup Table, level uint64, report *clusterstate.Report) {
 			continue
 		}
 		// Below this level, nodes skip a mount that was moved or deleted, and every node must reach the same state.
-		if level >= stored.Release06Level || own.Path == o.Path && own.Deleted == 0 && o.Deleted == 0 {
+		if level >= feature.MergedGraceOfMovedMounts || own.Path == o.Path && own.Deleted == 0 && o.Deleted == 0 {
 			kept := *own
 			kept.Grace = o.Grace
 			tx.Put(&kept)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -25,12 +26,12 @@ func (b Basis) Validate() error {
 	return nil
 }
 
-// MinLevel returns BasisLevel if b is set, and 0 otherwise.
+// MinLevel returns feature.Basis if b is set, and 0 otherwise.
 func (b Basis) MinLevel() uint64 {
 	if b.Sum == nil {
 		return 0
 	}
-	return BasisLevel
+	return feature.Basis
 }
 
 // BasedOn returns the Basis for a record. Pass nil for a record that does not exist.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/poll"
@@ -17,7 +17,7 @@ import (
 // The node has no device, so these errors also show that it checks the level before it contacts one.
 func TestAdoptionBelowLevel12(t *testing.T) {
 	t.Parallel()
-	k := ruledKeyOnNewNode(t, apitest.Limit(testhook.FeatureLevel, int64(stored.Release06Level)))
+	k := ruledKeyOnNewNode(t, apitest.Limit(testhook.FeatureLevel, int64(feature.DeviceKeys-1)))
 	n := k.Node
 	n.Must("transit/keys/software", object{"type": "ecdsa-p256"})
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
@@ -44,7 +44,7 @@ func TestEd25519AdoptionBelowLevel13(t *testing.T) {
 	token.Generate("signet-ed", "EC:edwards25519")
 	token.Generate("signet-ec", "EC:prime256v1")
 	n := apitest.New(t, apitest.Settings(token.Block()),
-		apitest.Limit(testhook.FeatureLevel, int64(stored.Release07Level)))
+		apitest.Limit(testhook.FeatureLevel, int64(feature.DeviceKeys)))
 
 	poll.Eventually(t, "an ECDSA key is adopted", func() bool {
 		key := object{"device": "hsm", "device_key": "signet-ec", "dry_run": true}

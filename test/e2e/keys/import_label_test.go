@@ -13,7 +13,7 @@ import (
 
 	gojose "github.com/go-jose/go-jose/v4"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
@@ -85,7 +85,7 @@ func TestImportedJWTKID(t *testing.T) {
 
 func TestKeysBelowLevel12(t *testing.T) {
 	t.Parallel()
-	n := apitest.New(t, apitest.Limit(testhook.FeatureLevel, int64(stored.Release06Level)))
+	n := apitest.New(t, apitest.Limit(testhook.FeatureLevel, int64(feature.JWTKID-1)))
 
 	body := object{"type": "ed25519", "public_key": publicHalf(t, fixture.NewEd25519(t)), "jwt_kid": "old"}
 	wantLabelRejected(t, n.Post("transit/keys/web/import", n.Root(), body), "cluster_level", "level 12")

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
@@ -17,14 +17,14 @@ const year = 365 * 24 * time.Hour
 
 func TestUpgradeFromLevel12WhileTimeIsAhead(t *testing.T) {
 	t.Parallel()
-	upgradeWhileTimeIsAhead(t, clusterWithTimeAhead(t, stored.Release07Level))
+	upgradeWhileTimeIsAhead(t, clusterWithTimeAhead(t, feature.TimeAhead-1))
 }
 
 // A release has no test hooks, so this build leaves the wrong time in the data, and the release then takes over.
 func TestUpgradeFromLevel11WhileTimeIsAhead(t *testing.T) {
 	t.Parallel()
 	release := releasedAtLevel11.Path(t)
-	c := clusterWithTimeAhead(t, stored.Release06Level)
+	c := clusterWithTimeAhead(t, feature.TimeAhead-2)
 	for _, n := range c.Nodes {
 		restartWithBinary(c, n, release)
 	}
@@ -69,7 +69,7 @@ func upgradeWhileTimeIsAhead(t *testing.T, c *apitest.Cluster) {
 	for _, n := range c.Nodes {
 		c.Eventually("the level rises on "+n.ID(), func() bool {
 			level := apitest.Number(t, n.Get("sys/health?standbyok=true", ""), "feature_level")
-			return level >= int64(stored.Release08Level)
+			return level >= int64(feature.TimeAhead)
 		})
 	}
 

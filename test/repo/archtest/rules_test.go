@@ -16,7 +16,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
-	{"standard library only", "audit/operation audit/safeurl seal/detach audit/atomicfile"},
+	{"standard library only", "audit/operation audit/safeurl seal/detach audit/atomicfile kms/state/feature"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
@@ -24,7 +24,8 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
 		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/servercmd cmd/signet/commands/offline cmd/signet/buildinfo",
-		to: "api kms raftstore audit seal", toExcept: "kms/profile kms/settings audit/atomicfile seal/pgp audit/operation",
+		to:       "api kms raftstore audit seal",
+		toExcept: "kms/profile kms/settings kms/state/feature audit/atomicfile seal/pgp audit/operation",
 	},
 	{
 		reason: "the daemon and its configuration know no flags, prompts, or terminal output",

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // AdoptionHelp is the paragraph about adoption in a command's help.
@@ -116,14 +117,12 @@ func (a *Adoption) Explain(ctx context.Context, err error) error {
 // clusterIsTooOld is needed because a server before 0.7.0 ignores the new fields of a transit key. It then rejects the
 // request for a misleading reason, such as the missing ciphertext.
 func (a *Adoption) clusterIsTooOld(ctx context.Context) bool {
-	const deviceLevel = 12
-
 	api, err := a.env.Connect()
 	if err != nil {
 		return false
 	}
 	health, err := api.Sys().Health(ctx)
-	return err == nil && !health.Sealed && health.FeatureLevel < deviceLevel
+	return err == nil && !health.Sealed && health.FeatureLevel < feature.DeviceKeys
 }
 
 // Print prints the response to an adoption. A dry run shows the device key instead of the command's usual table.

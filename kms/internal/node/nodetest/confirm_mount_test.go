@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -46,7 +47,7 @@ func slowWrite(n *kmstest.Node, c *node.Call, level uint64, meanwhile func()) er
 // A write takes no effect once its mount has left the path that policy allowed.
 func TestWriteIsStaleAfterItsMountMoved(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{state.MountCheckLevel - 1, state.MountCheckLevel} {
+	for _, level := range []uint64{feature.MountCheck - 1, feature.MountCheck} {
 		n := kmstest.NewNode(t)
 		c := n.RootCall("transit/keys/web")
 		_, err := transit.FindMount(c, transit.KeyRef{Mount: "transit"})
