@@ -24,11 +24,6 @@ func TestMembersOfCommandsHaveALevel(t *testing.T) {
 		})
 	}
 	leveltest.Check(t, "command", members)
-	for path, level := range levels {
-		if level > Level {
-			t.Errorf("%s has level %d: raise Level", path, level)
-		}
-	}
 }
 
 // Most records are checked as parts of the commands that carry them. The others have no name in a

@@ -9,12 +9,13 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // approvals stores an approval rule, an approved request that is partly used, and a pending request. From feature
 // level 12, it also moves a second key to the device with an approval.
 func (d *server) approvals() (err error) {
-	level12, err := d.hasLevel(12)
+	level12, err := d.hasLevel(feature.ApprovalBinding)
 	const key = "transit/keys/approved"
 	root, a := d.m.RootToken, &approvals{}
 	post := func(token, path string, body object) (r *reply) {

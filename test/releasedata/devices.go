@@ -14,12 +14,13 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
 // devices adopts keys from a SoftHSM token. It does nothing if the server's release is below feature level 12.
 func (d *server) devices() error {
-	if supported, err := d.hasLevel(12); !supported {
+	if supported, err := d.hasLevel(feature.DeviceKeys); !supported {
 		return err
 	}
 
@@ -121,7 +122,7 @@ func (d *server) deviceKeys() error {
 
 // deviceEd25519 adopts an Ed25519 key. It does nothing if the server's release is below feature level 13.
 func (d *server) deviceEd25519() error {
-	if supported, err := d.hasLevel(13); !supported {
+	if supported, err := d.hasLevel(feature.Ed25519DeviceKeys); !supported {
 		return err
 	}
 

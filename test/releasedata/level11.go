@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // level11 stores what feature level 11 added: the settings below, an OpenPGP certificate, approvals, and a repaired
@@ -12,7 +14,7 @@ import (
 // The scenario cannot end the renewals of an earlier release's tokens, because it runs only one release.
 // The golden files of kms/state have those commands.
 func (d *server) level11() error {
-	if supported, err := d.hasLevel(11); !supported {
+	if supported, err := d.hasLevel(feature.Approvals); !supported {
 		return err
 	}
 	metadata := object{"team": "shop"}
@@ -48,14 +50,14 @@ func (d *server) level11() error {
 }
 
 // hasLevel reports whether the server's release supports a feature level.
-func (d *server) hasLevel(level int) (bool, error) {
+func (d *server) hasLevel(level uint64) (bool, error) {
 	_, body, err := d.api.Do(context.Background(), http.MethodGet, "sys/health", nil)
 	if err != nil {
 		return false, err
 	}
 
 	var health struct {
-		Level int `json:"feature_level"`
+		Level uint64 `json:"feature_level"`
 	}
 	err = json.Unmarshal(body, &health)
 	return err == nil && health.Level >= level, err

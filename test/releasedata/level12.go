@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 const commentedPolicy = `# A JSON policy may begin with a comment.
@@ -17,7 +18,7 @@ const commentedPolicy = `# A JSON policy may begin with a comment.
 // level12 stores what feature level 12 added to software keys, auth methods, and policies. It does nothing if the
 // server's release is older. The level's other formats are in devices and approvals.
 func (d *server) level12() error {
-	if supported, err := d.hasLevel(12); !supported {
+	if supported, err := d.hasLevel(feature.LatestIsSigning); !supported {
 		return err
 	}
 

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // level13 stores what feature level 13 added. It does nothing if the server's release is older.
 func (d *server) level13() error {
-	if supported, err := d.hasLevel(13); !supported {
+	if supported, err := d.hasLevel(feature.TimeAhead); !supported {
 		return err
 	}
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"golang.org/x/mod/semver"
+
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 // A build with unreleased changes must not report the version of a release, or an operator could not
@@ -27,6 +29,27 @@ func TestVersionMatchesChangelog(t *testing.T) {
 		t.Errorf("the version is %s, but %s is already released", Version, newest)
 	case !dev && Version != newest:
 		t.Errorf("the version is %s, but the newest release in CHANGELOG.md is %s", Version, newest)
+	}
+}
+
+// A feature level belongs to an earlier release, or to the one that this build is or will become.
+func TestFeatureLevelsNameRealReleases(t *testing.T) {
+	t.Parallel()
+	changelog, err := os.ReadFile("../../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	known := map[string]bool{strings.TrimSuffix(Version, "-dev"): true}
+	for _, heading := range regexp.MustCompile(`(?m)^## (\d\S*)`).FindAllSubmatch(changelog, -1) {
+		known[string(heading[1])] = true
+	}
+
+	for _, level := range feature.Levels() {
+		if !known[level.Release] {
+			t.Errorf("feature level %d names release %s, which isn't in CHANGELOG.md, and this build is %s",
+				level.Number, level.Release, Version)
+		}
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/kms/state/feature"
 )
 
 //go:embed levels.txt
@@ -29,6 +31,9 @@ func Levels(t *testing.T) map[string]uint64 {
 		if err != nil || len(words) < 3 {
 			t.Fatalf("levels.txt: want a level, a path and members: %s", line)
 		}
+		if level > feature.Newest {
+			t.Fatalf("levels.txt: level %d has no row in kms/state/feature/levels.go: %s", level, line)
+		}
 		for _, name := range words[2:] {
 			levels[words[1]+"."+name] = level
 		}
@@ -44,7 +49,7 @@ func Check(t *testing.T, root string, members []string) {
 		if _, listed := levels[path]; !listed {
 			dot := strings.LastIndexByte(path, '.')
 			t.Errorf(`%s is new, and a node of the last release refuses it.
-1. Unless that was done since the last release, raise state.Level.
+1. If the last level in kms/state/feature/levels.go has been released, add a row for a new level.
 2. Omit the member when it is zero, and let nothing set it while the cluster is below that level.
 3. Add this line to kms/internal/leveltest/levels.txt: LEVEL %s %s`, path, path[:dot], path[dot+1:])
 		}

@@ -106,7 +106,7 @@ const (
 const (
 	// MountCheck introduced Numbered.Mount, with which the state machine checks that a request's mount is unchanged.
 	MountCheck uint64 = 7
-	// ClientBasis introduced grant.Ref.ClientUpdated.
+	// ClientBasis introduced grant.Ref.ClientUpdated, with which a command detects that its client has changed.
 	ClientBasis uint64 = 7
 	// RotationBasis introduced the basis of a rotation, and the version number in a canceled rotation.
 	RotationBasis uint64 = 7
@@ -125,7 +125,7 @@ const (
 	WrappedShares uint64 = 7
 	// ItemQuotas introduced rate limits that count items.
 	ItemQuotas uint64 = 7
-	// RejoinedMembers introduced Member.Rejoined.
+	// RejoinedMembers lets the member list record when a node took the place of a removed one.
 	RejoinedMembers uint64 = 7
 )
 
@@ -197,7 +197,7 @@ const (
 	OmittedSubAndAud uint64 = 11
 	// EarlyActivation lets a version become active before its lead time is over.
 	EarlyActivation uint64 = 11
-	// VersionReplacement introduced SetVersionState.Replace.
+	// VersionReplacement activates a transit key's pending version when its default version is compromised.
 	VersionReplacement uint64 = 11
 	// ManagedKeyLists introduced the mount settings allowed_managed_keys and delegated_auth_accessors.
 	ManagedKeyLists uint64 = 11
@@ -211,7 +211,7 @@ const (
 	DeviceKeys uint64 = 12
 	// JWTKID introduced the label that comes with an imported private key.
 	JWTKID uint64 = 12
-	// SecretSums introduced KeyVersion.SecretSum.
+	// SecretSums stores a hash of each imported HMAC secret, with which Signet reports copies.
 	SecretSums uint64 = 12
 	// LatestIsSigning introduced the key setting latest_is_signing.
 	LatestIsSigning uint64 = 12
@@ -223,7 +223,7 @@ const (
 	PolicyJSONComments uint64 = 12
 	// BatchTokenProofs adds the proof of its login to a batch token.
 	BatchTokenProofs uint64 = 12
-	// OmittedJWKSCA introduced JWKSSource.CAOmitted.
+	// OmittedJWKSCA tells an omitted jwks_ca_pem from an empty one when jwks_pairs is read back.
 	OmittedJWKSCA uint64 = 12
 	// AuditRolesAndTraces adds the caller's role and trace to audit records, and to the audit queries between nodes.
 	AuditRolesAndTraces uint64 = 12

@@ -170,7 +170,7 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 		})
 	}
 	proof := func(csr []byte) []byte {
-		return joinProof(t, token, "n2", incarnation, string(csr), address, n.URL(), string(binary.BigEndian.AppendUint64(nil, fixture.CurrentLevel)))
+		return joinProof(t, token, "n2", incarnation, string(csr), address, n.URL(), string(binary.BigEndian.AppendUint64(nil, uint64(fixture.CurrentLevel))))
 	}
 	stranger, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	apitest.NoError(t, err)

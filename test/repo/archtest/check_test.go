@@ -36,6 +36,12 @@ func TestViolationsAreReported(t *testing.T) {
 		{"seal/a.go", "type k struct{ redact.Secret }; func (*k) MarshalJSONTo() {}", "seal.k.MarshalJSONTo bypasses"},
 		{"seal/a.go", "type k struct{ wire.Bytes }; func (k) AppendText() {}", "seal.k.AppendText bypasses"},
 		{"seal/a.go", "type k []byte; func (k) LogValue() {}", "seal.k redacts itself"},
+		{"kms/auth/a.go", "const newLevel = 14", "kms/auth/a.go: has the feature level 14"},
+		{"kms/state/a.go", "var b = tx.AtLevel(2)", "has the feature level 2"},
+		{"kms/state/a.go", "var l = stored.LevelIf(set, 3)", "has the feature level 3"},
+		{"kms/state/a.go", "func (c *C) MinLevel() uint64 { return 4 }", "has the feature level 4"},
+		{"kms/state/a.go", "var r = row{level: 5}", "has the feature level 5"},
+		{"cmd/signet/a.go", "var b = health.FeatureLevel < 12", "has the feature level 12"},
 		{"api/a.go", "", "client/retry.go: no longer needs its exception"},
 	} {
 		problems := check(load(t, fstest.MapFS{c.path: {Data: []byte("package p;" + c.source)}}))
@@ -54,6 +60,7 @@ func check(files []file) (problems []string) {
 	checkRestricted(files, report)
 	checkPure(files, report)
 	checkSecrets(files, report)
+	checkLevels(files, report)
 	slices.Sort(problems)
 	return slices.Compact(problems)
 }
