@@ -33,7 +33,7 @@ func (s keySpec) sameKind(o keySpec) bool { return s.alg == o.alg && s.typ == o.
 // overhead returns the length of a token without its claims, if its kid is a thumbprint and its typ the default.
 func (s keySpec) overhead() int64 {
 	header := jose.NewProtected(s.alg, strings.Repeat("k", 43), "at+jwt", "")
-	return int64(header.CompactLen(0, signatureSize(s.alg, s.typ)))
+	return int64(header.CompactLen(0, keyring.SignatureSize(s.typ, s.alg)))
 }
 
 func (i *IssuerView) spec(alg jose.Alg, typ keystate.KeyType) keySpec {

@@ -16,7 +16,6 @@ const MaxClearClaim = maxClearClaim
 var (
 	HashOfClaim   = (*Service).hashOfClaim
 	ClearClaim    = (*Service).clearClaim
-	SignatureSize = signatureSize
 	SignedBy      = (*IssuerView).signedBy
 	ConsumeUse    = (*Service).consumeUse
 	MayIntrospect = mayIntrospect

@@ -4,10 +4,9 @@ import (
 	"fmt"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/client/mldsakey"
+	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // compiledProfile is a profile prepared for issuing tokens with the current signing key version. It
@@ -34,7 +33,7 @@ func newCompiledProfile(i *IssuerView, p *profileView) (*compiledProfile, error)
 		return m, nil
 	}
 	m.header = rules.Header(i.algOf(i.signer), i.signer.TokenKID(), i.signer.Certificates)
-	m.sig = signatureSize(i.algOf(i.signer), i.signer.Type)
+	m.sig = keyring.SignatureSize(i.signer.Type, i.algOf(i.signer))
 	return m, nil
 }
 
@@ -59,27 +58,6 @@ func warnOfHeader(c *node.Call, issuer, name string) {
 	if rules, err := i.Rules(name); err == nil && i.whyNoHeader(rules) != "" {
 		c.Warn("no token can be signed yet: " + i.whyNoHeader(rules))
 	}
-}
-
-// signatureSize returns the size of a key's signatures in bytes.
-func signatureSize(alg jose.Alg, t keystate.KeyType) int {
-	switch t {
-	case keystate.ECDSAP256, keystate.Ed25519:
-		return 64
-	case keystate.ECDSAP384:
-		return 96
-	case keystate.ECDSAP521:
-		return 132
-	case keystate.RSA2048:
-		return 256
-	case keystate.RSA3072:
-		return 384
-	case keystate.RSA4096:
-		return 512
-	case keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87:
-		return mldsakey.Parameters(alg).SignatureSize()
-	}
-	return alg.Hash().Size() // the remaining keys are HMAC keys, whose signatures are as long as the hash output
 }
 
 // compileProfile parses a profile's JSON definition and compiles its rules. It returns a

@@ -42,21 +42,11 @@ const (
 // if none was requested. For HMAC it also returns the key size in bytes.
 // Errors: errs.BadRequest, errs.UnknownKeyType.
 func keyTypeFor(alg jose.Alg, requested string) (typ keystate.KeyType, size int, err error) {
-	if !alg.Known() {
+	typ, err = keyring.TypeFor(alg)
+	if err != nil {
 		return "", 0, errs.Invalid("alg", "must be one of %v", jose.Algs())
 	}
-	switch alg.Kty() {
-	case jose.KtyRSA:
-		typ = keystate.RSA2048
-	case jose.KtyOKP:
-		typ = keystate.Ed25519
-	case jose.KtyOct:
-		typ = keystate.HMAC
-	case jose.KtyAKP:
-		typ, _ = keystate.ParseMLDSA(string(alg))
-	default:
-		typ = map[jose.Alg]keystate.KeyType{jose.ES256: keystate.ECDSAP256, jose.ES384: keystate.ECDSAP384, jose.ES512: keystate.ECDSAP521}[alg]
-	}
+
 	switch named, isMLDSA := keystate.ParseMLDSA(requested); {
 	case named != "":
 		typ = named

@@ -19,14 +19,12 @@ func checkFitsAlg(typ keystate.KeyType, alg jose.Alg) error {
 		return nil
 	}
 
-	fitting := jose.RS256
-	for _, other := range []jose.Alg{jose.ES256, jose.ES384, jose.ES512, jose.EdDSA} {
-		if keyring.CheckAlg(typ, other) == nil {
-			fitting = other
-		}
+	fitting := keyring.Algs(typ)
+	if len(fitting) == 0 {
+		return wrongType(typ, "JWTs", keystate.KeyType.Signs)
 	}
 	return errs.InField("alg", errs.Errorf(errs.KeyRejected, "the key in the device has the type %s, "+
-		"which can't sign with %s; set 'alg' to match the key, for example with --alg %s", typ, alg, fitting))
+		"which can't sign with %s; set 'alg' to match the key, for example with --alg %s", typ, alg, fitting[0]))
 }
 
 // warnOfDeviceLimits names the requests that would work with a software key, but not with this one.

@@ -6,6 +6,7 @@ import (
 	"encoding/asn1"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -14,11 +15,8 @@ import (
 // are for a device that restricts the key, and they give PSS a salt as long as the hash.
 func csrOptions(v *keystate.KeyVersion) []keyring.Options {
 	usual := keyring.Options{PKCS1v15: v.Type.RSA()}
-	switch v.Type {
-	case keystate.ECDSAP384:
-		usual.Hash = keyring.SHA384
-	case keystate.ECDSAP521:
-		usual.Hash = keyring.SHA512
+	if algs := keyring.Algs(v.Type); len(algs) != 0 {
+		usual.Hash = keyring.JOSEOptions(algs[0]).Hash
 	}
 	if v.Device == nil {
 		return []keyring.Options{usual}
@@ -47,6 +45,9 @@ func csrAlgorithm(v *keystate.KeyVersion, o keyring.Options) (pkix.AlgorithmIden
 		return pkix.AlgorithmIdentifier{Algorithm: pkcs1(hashArcs[hash].pkcs1v15), Parameters: asn1.NullRawValue}, nil
 	case v.Type.RSA():
 		return pssAlgorithm(hash)
+	case v.Type != keystate.Ed25519 && !v.Type.MLDSA():
+		return pkix.AlgorithmIdentifier{}, errs.Errorf(errs.KeyTypeUnsupported,
+			"key type %s does not support certificate requests", v.Type)
 	}
 
 	// Ed25519 and ML-DSA have one identifier for keys and signatures (RFC 8410, RFC 9881).

@@ -94,7 +94,7 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 	if !v.Type.Asymmetric() {
 		return out
 	}
-	out.Name = strings.Replace(string(v.Type), "ecdsa-p", "P-", 1) // Vault names the curve
+	out.Name = v.Type.VersionName()
 	out.KID = v.TokenKID()
 	out.State = string(v.State)
 	out.PublicOnly = v.Imported && v.PublicOnly()

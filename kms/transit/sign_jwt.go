@@ -155,14 +155,9 @@ func checkSignsJWTs(k *keystate.Key) error {
 	return nil
 }
 
-// algsOf returns the JOSE algorithms with which keys of type t can sign.
-func algsOf(t keystate.KeyType) []jose.Alg {
-	return slices.DeleteFunc(jose.Algs(), func(alg jose.Alg) bool { return keyring.CheckAlg(t, alg) != nil })
-}
-
 // onlyAlg returns the algorithm of a key type that has exactly one, and otherwise "".
 func onlyAlg(t keystate.KeyType) jose.Alg {
-	if algs := algsOf(t); len(algs) == 1 {
+	if algs := keyring.Algs(t); len(algs) == 1 {
 		return algs[0]
 	}
 	return ""
@@ -175,7 +170,7 @@ func checkAlg(k *keystate.Key, alg jose.Alg) error {
 	}
 
 	var names []string
-	for _, supported := range algsOf(k.Type) {
+	for _, supported := range keyring.Algs(k.Type) {
 		names = append(names, string(supported))
 	}
 	if alg == "" {

@@ -13,7 +13,7 @@ func keyDetails(st *state.State, k *keystate.Key, issuer *issuerstate.Issuer) wi
 	details := wire.AuditKeyDetails{
 		Mount:          st.Mounts().Find(k.Mount).Name(),
 		Type:           string(k.Type),
-		QuantumSafe:    wire.BoolOf(isQuantumSafe(k.Type)),
+		QuantumSafe:    wire.BoolOf(k.Type.QuantumSafe()),
 		Description:    k.Labelled().Description, //nolint:misspell // the method's name
 		Tags:           k.Labelled().Tags,        //nolint:misspell // the method's name
 		Version:        int(k.SignerNumber()),
@@ -39,7 +39,7 @@ func keyDetails(st *state.State, k *keystate.Key, issuer *issuerstate.Issuer) wi
 		details.Type = string(current.Type)
 		details.Algorithm = issuer.AlgOf(current)
 		details.RotationPeriod = issuer.Period
-		details.QuantumSafe = wire.BoolOf(isQuantumSafe(current.Type) && !hasClassicalVersion(st, k))
+		details.QuantumSafe = wire.BoolOf(current.Type.QuantumSafe() && !hasClassicalVersion(st, k))
 	}
 	return details
 }
@@ -82,14 +82,11 @@ func effectiveState(k *keystate.Key, v *keystate.KeyVersion) string {
 	return string(v.State)
 }
 
-// isQuantumSafe lists the safe types, so that a new type isn't called safe by default.
-func isQuantumSafe(t keystate.KeyType) bool { return t.MLDSA() || t.AEAD() || t == keystate.HMAC }
-
 // hasClassicalVersion reports whether a version that isn't quantum-safe can verify tokens, now or later.
 func hasClassicalVersion(st *state.State, k *keystate.Key) (found bool) {
 	st.EachVersion(k, func(v *keystate.KeyVersion) {
 		usable := v.State != keystate.Compromised && v.State != keystate.Destroyed
-		if usable && !isQuantumSafe(v.Type) {
+		if usable && !v.Type.QuantumSafe() {
 			found = true
 		}
 	})

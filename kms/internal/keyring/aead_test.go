@@ -2,21 +2,15 @@ package keyring
 
 import (
 	"bytes"
-	"crypto/aes"
-	"crypto/cipher"
 	"encoding/hex"
 	"errors"
 	"slices"
 	"testing"
 
-	"github.com/tink-crypto/tink-go/v2/aead/aesgcm"
-	tinkchacha "github.com/tink-crypto/tink-go/v2/aead/chacha20poly1305"
-	tinkxchacha "github.com/tink-crypto/tink-go/v2/aead/xchacha20poly1305"
-	"github.com/tink-crypto/tink-go/v2/insecuresecretdataaccess"
+	tinkaead "github.com/tink-crypto/tink-go/v2/aead"
 	"github.com/tink-crypto/tink-go/v2/key"
 	"github.com/tink-crypto/tink-go/v2/keyset"
-	"github.com/tink-crypto/tink-go/v2/secretdata"
-	"golang.org/x/crypto/chacha20poly1305"
+	"github.com/tink-crypto/tink-go/v2/tink"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -49,33 +43,28 @@ func rewrapped(k *Keyring, from, to *keystate.KeyVersion, ct, aad []byte) (out [
 	return out, err
 }
 
-// independent builds a reference cipher without using keyring code.
-func independent(t testing.TB, typ keystate.KeyType, key []byte) cipher.AEAD {
+// independent returns Tink's own cipher for the kind of key that type typ stores. The keyring doesn't encrypt with it,
+// so the two agree only if a type's declared cipher belongs to its Tink parameters.
+func independent(t testing.TB, typ keystate.KeyType, raw []byte) tink.AEAD {
 	t.Helper()
-	var aead cipher.AEAD
-	var err error
-	switch typ {
-	case keystate.ChaCha20:
-		aead, err = chacha20poly1305.New(key)
-	case keystate.XChaCha20:
-		aead, err = chacha20poly1305.NewX(key)
-	default:
-		block, err := aes.NewCipher(key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		aead, err = cipher.NewGCM(block)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if want := map[keystate.KeyType]int{keystate.AES128GCM: 16, keystate.AES256GCM: 32}[typ]; len(key) != want {
-			t.Fatalf("%s has a key of %d bytes", typ, len(key))
-		}
-	}
+	m := keyset.NewManager()
+	id, err := m.AddKey(tinkCipher(t, typ, raw))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return aead
+	if err := m.SetPrimary(id); err != nil {
+		t.Fatal(err)
+	}
+	h, err := m.Handle()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	reference, err := tinkaead.New(h)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reference
 }
 
 // cipherKey decrypts key version v and returns its raw encryption key.
@@ -85,7 +74,7 @@ func cipherKey(t testing.TB, b *barrier.Barrier, v *keystate.KeyVersion) []byte 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return clearBytes(main.(interface{ KeyBytes() secretdata.Bytes }).KeyBytes())
+	return clearBytes(main.(tinkSymmetricKey).KeyBytes())
 }
 
 func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
@@ -96,21 +85,22 @@ func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
 	for _, typ := range encrypting() {
 		v := generated(t, k, "box", 1, typ)
 		other := independent(t, typ, cipherKey(t, b, v))
-		nonces := map[keystate.KeyType]int{keystate.AES128GCM: 12, keystate.AES256GCM: 12, keystate.ChaCha20: 12, keystate.XChaCha20: 24}
 		for _, n := range []int{0, 1, 16, 1000} {
 			plaintext := bytes.Repeat([]byte{7}, n)
 			for _, aad := range [][]byte{nil, {}, []byte("aad")} {
 				ct := encrypted(t, k, v, plaintext, aad)
-				size := nonces[typ]
-				if len(ct) != size+n+16 {
+				if len(ct) != typ.NonceSize()+n+16 {
 					t.Errorf("%s: %d bytes for %d", typ, len(ct), n)
 				}
 				// Ciphertexts interoperate with the reference cipher in both directions.
-				if pt, err := other.Open(nil, ct[:size], ct[size:], aad); err != nil || !bytes.Equal(pt, plaintext) {
+				if pt, err := other.Decrypt(ct, aad); err != nil || !bytes.Equal(pt, plaintext) {
 					t.Errorf("%s elsewhere: %x, %v", typ, pt, err)
 				}
-				nonce := bytes.Repeat([]byte{9}, size)
-				for _, ct := range [][]byte{ct, other.Seal(slices.Clone(nonce), nonce, plaintext, aad)} {
+				theirs, err := other.Encrypt(plaintext, aad)
+				if err != nil {
+					t.Fatal(err)
+				}
+				for _, ct := range [][]byte{ct, theirs} {
 					before := bytes.Clone(ct)
 					pt, err := decrypted(k, v, ct, aad)
 					if err != nil || pt == nil || !bytes.Equal(pt, plaintext) || !bytes.Equal(ct, before) {
@@ -210,22 +200,9 @@ func TestCiphersDecryptPublishedVectors(t *testing.T) {
 
 func tinkCipher(t testing.TB, typ keystate.KeyType, raw []byte) key.Key {
 	t.Helper()
-	p, err := parameters(typ)
+	out, err := symmetricKey(typ, secretOf(raw))
 	if err != nil {
-		t.Fatal(err)
-	}
-	secret := secretdata.NewBytesFromData(raw, insecuresecretdataaccess.Token{})
-	var out key.Key
-	switch p := p.(type) {
-	case *aesgcm.Parameters:
-		out, err = aesgcm.NewKey(secret, 0, p)
-	case *tinkchacha.Parameters:
-		out, err = tinkchacha.NewKey(secret, 0, p)
-	case *tinkxchacha.Parameters:
-		out, err = tinkxchacha.NewKey(secret, 0, p)
-	}
-	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%s: %v", typ, err)
 	}
 	return out
 }

@@ -78,7 +78,7 @@ func (e *vaultEntry) material(t keystate.KeyType) ([]byte, error) {
 		private = ed
 	case t.MLDSA() && len(raw) == 32:
 		// The seed form of RFC 9881, section 6. The DER is spelled out to avoid copies of the seed.
-		head := []byte{0x30, 0x34, 2, 1, 0, 0x30, 0x0b, 6, 9, 0x60, 0x86, 0x48, 1, 0x65, 3, 4, 3, byte(backupAlgorithm(t)[8]), 4, 0x22, 0x80, 0x20}
+		head := []byte{0x30, 0x34, 2, 1, 0, 0x30, 0x0b, 6, 9, 0x60, 0x86, 0x48, 1, 0x65, 3, 4, 3, byte(algorithmOf(t).oid[8]), 4, 0x22, 0x80, 0x20}
 		return append(head, raw...), nil
 	default:
 		return nil, errBadEntry
@@ -101,22 +101,13 @@ func (e *vaultEntry) spki(t keystate.KeyType) (der []byte) {
 		if block, _ := pem.Decode([]byte(e.Public)); block != nil {
 			der = block.Bytes
 		}
-	case t == keystate.Ed25519 || t.MLDSA():
+	case algorithmOf(t).oid != nil:
 		if raw, err := base64.StdEncoding.DecodeString(e.Public); err == nil && len(raw) > 0 {
 			der, _ = asn1.Marshal(struct {
 				Algorithm pkix.AlgorithmIdentifier
 				Key       asn1.BitString
-			}{pkix.AlgorithmIdentifier{Algorithm: backupAlgorithm(t)}, asn1.BitString{Bytes: raw, BitLength: 8 * len(raw)}})
+			}{pkix.AlgorithmIdentifier{Algorithm: algorithmOf(t).oid}, asn1.BitString{Bytes: raw, BitLength: 8 * len(raw)}})
 		}
 	}
 	return der
-}
-
-// backupAlgorithm returns the OID of a type whose keys a backup holds as bare bytes.
-func backupAlgorithm(t keystate.KeyType) asn1.ObjectIdentifier {
-	if t == keystate.Ed25519 {
-		return asn1.ObjectIdentifier{1, 3, 101, 112}
-	}
-	last := map[keystate.KeyType]int{keystate.MLDSA44: 17, keystate.MLDSA65: 18, keystate.MLDSA87: 19}[t]
-	return asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 3, last}
 }

@@ -112,30 +112,57 @@ func parseBackup(plain []byte) (*vaultBackup, error) {
 	return &b, nil
 }
 
-// keyType returns the type that p's type number stands for. Vault and OpenBao agree on 0 to 9 only.
+// backupNumbers are the numbers of a key type in the backups of Vault and OpenBao, which agree on 0 to 9 only.
+type backupNumbers struct{ vault, openBao int }
+
+// noNumber means that a product has no such type, or that Signet can't read its backups of it.
+const noNumber = -1
+
+// unsupportedVaultTypes names the types that only Vault has, by their numbers.
+var unsupportedVaultTypes = map[int]string{
+	10: "managed_key",
+	12: "aes128-cmac",
+	13: "aes256-cmac",
+	14: "ml-dsa of Vault Enterprise",
+	15: "hybrid",
+	16: "aes192-cmac",
+	17: "slh-dsa",
+	18: "aes128-cbc",
+	19: "aes256-cbc",
+}
+
+// numberedType returns the key type that has a number in the backups of Vault or OpenBao.
+func numberedType(number int, openBao bool) (keystate.KeyType, bool) {
+	for _, t := range keystate.KeyTypes() {
+		own := algorithmOf(t).backup.vault
+		if openBao {
+			own = algorithmOf(t).backup.openBao
+		}
+		if own != noNumber && own == number {
+			return t, true
+		}
+	}
+	return "", false
+}
+
+// keyType returns the type that p's type number stands for.
 func (p *vaultPolicy) keyType() (keystate.KeyType, error) {
-	names := []keystate.KeyType{
-		keystate.AES256GCM, keystate.ECDSAP256, keystate.Ed25519, keystate.RSA2048, keystate.RSA4096,
-		keystate.ChaCha20, keystate.ECDSAP384, keystate.ECDSAP521, keystate.AES128GCM, keystate.RSA3072,
-	}
-	if p.SoftDeleted != nil {
-		names = append(names, keystate.HMAC, keystate.XChaCha20, keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87)
-	} else {
-		names = append(names, "managed_key", keystate.HMAC, "aes128-cmac", "aes256-cmac", "ml-dsa of Vault Enterprise", "hybrid", "aes192-cmac", "slh-dsa", "aes128-cbc", "aes256-cbc")
-	}
-	name := keystate.KeyType("number " + strconv.Itoa(p.Type))
-	if p.Type >= 0 && p.Type < len(names) {
-		name = names[p.Type]
-	}
-	switch {
-	case !name.Known():
+	openBao := p.SoftDeleted != nil
+	t, ok := numberedType(p.Type, openBao)
+	if !ok {
+		name, named := unsupportedVaultTypes[p.Type]
+		if openBao || !named {
+			name = "number " + strconv.Itoa(p.Type)
+		}
 		return "", importError("the backup has a key of type %s, which cannot be restored; create a new key and move its data over", name)
-	case (name == keystate.HMAC) != (p.KeySize != 0) && p.Type >= 10:
-		// Only HMAC keys have a size. This check keeps an XChaCha20 key, which has the number of Vault's
-		// HMAC keys, from being misread if the member that identifies OpenBao is missing.
+	}
+
+	// Only HMAC keys have a size. This check keeps an XChaCha20 key, which has the number of Vault's
+	// HMAC keys, from being misread if the member that identifies OpenBao is missing.
+	if (t == keystate.HMAC) != (p.KeySize != 0) && p.Type >= 10 {
 		return "", importError("the backup's key type is ambiguous: Vault and OpenBao give the number %d to different types; make the backup again, with a current release", p.Type)
 	}
-	return name, nil
+	return t, nil
 }
 
 // Vault's numbers for the only key derivation function and form of convergent encryption that Signet has.

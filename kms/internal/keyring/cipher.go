@@ -1,51 +1,63 @@
 package keyring
 
 import (
+	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hkdf"
 	"crypto/rand"
 	"crypto/sha256"
 
-	"github.com/tink-crypto/tink-go/v2/aead/aesgcm"
-	"github.com/tink-crypto/tink-go/v2/aead/chacha20poly1305"
-	"github.com/tink-crypto/tink-go/v2/aead/xchacha20poly1305"
 	"github.com/tink-crypto/tink-go/v2/key"
 	"github.com/tink-crypto/tink-go/v2/secretdata"
 	"github.com/tink-crypto/tink-go/v2/tink"
-	chacha "golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
-// fromTinkCipher builds the AEAD for k, or returns ErrDamaged. Tink exports a constructor only for
-// AES-GCM. For ChaCha20-Poly1305 we call x/crypto directly, as Tink does internally.
-func fromTinkCipher(k key.Key) (*secret, error) {
-	switch k := k.(type) {
-	case *aesgcm.Key:
-		aead, err := aesgcm.NewAEAD(k)
-		if err != nil {
-			return nil, ErrDamaged
-		}
-		raw := clearBytes(k.KeyBytes())
-		defer clear(raw)
-		return newParentCipher(aead, raw)
-	case *chacha20poly1305.Key:
-		return fromChaCha(chacha.New, k.KeyBytes())
-	case *xchacha20poly1305.Key:
-		return fromChaCha(chacha.NewX, k.KeyBytes())
+// newAEAD returns the cipher of type t with the given key, which is either a stored or a derived one.
+// Errors: ErrKeyType, ErrDamaged.
+func newAEAD(t keystate.KeyType, key []byte) (cipher.AEAD, error) {
+	a := algorithmOf(t)
+	if a.newCipher == nil {
+		return nil, ErrKeyType
 	}
-	return nil, ErrDamaged
+
+	aead, err := a.newCipher(key)
+	if err != nil {
+		return nil, ErrDamaged
+	}
+	return aead, nil
 }
 
-func fromChaCha(newCipher func(key []byte) (cipher.AEAD, error), key secretdata.Bytes) (*secret, error) {
-	raw := clearBytes(key)
+func newAESGCM(key []byte) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCM(block)
+}
+
+// fromTinkCipher builds the cipher for a key whose parameters match t. Error: ErrDamaged.
+func fromTinkCipher(t keystate.KeyType, k key.Key) (*secret, error) {
+	symmetric, ok := k.(tinkSymmetricKey)
+	if !ok {
+		return nil, ErrDamaged
+	}
+	raw := clearBytes(symmetric.KeyBytes())
 	defer clear(raw)
-	aead, err := newCipher(raw)
+
+	aead, err := newAEAD(t, raw)
 	if err != nil {
 		return nil, ErrDamaged
 	}
 	return newParentCipher(&randomNonce{aead: aead}, raw)
+}
+
+// tinkSymmetricKey is the Tink key of any AEAD type.
+type tinkSymmetricKey interface {
+	key.Key
+	KeyBytes() secretdata.Bytes
 }
 
 // parentCipher is the AEAD of a symmetric key, from which keys can also be derived.
@@ -87,36 +99,29 @@ func (a *randomNonce) Decrypt(ciphertext, aad []byte) ([]byte, error) {
 	return a.aead.Open(nil, ciphertext[:n], ciphertext[n:], aad)
 }
 
-// symmetricKey builds a Tink encryption key from its parameters and raw bytes.
-func symmetricKey(p key.Parameters, raw secretdata.Bytes) (key.Key, error) {
-	switch p := p.(type) {
-	case *aesgcm.Parameters:
-		return aesgcm.NewKey(raw, 0, p)
-	case *chacha20poly1305.Parameters:
-		return chacha20poly1305.NewKey(raw, 0, p)
-	case *xchacha20poly1305.Parameters:
-		return xchacha20poly1305.NewKey(raw, 0, p)
+// symmetricKey builds the Tink key of an AEAD type from its raw bytes.
+func symmetricKey(t keystate.KeyType, raw secretdata.Bytes) (key.Key, error) {
+	newTinkKey := algorithmOf(t).newTinkKey
+	if newTinkKey == nil {
+		return nil, ErrKeyType
 	}
-	return nil, ErrKeyType
+
+	p, err := parameters(t)
+	if err != nil {
+		return nil, err
+	}
+	return newTinkKey(raw, p)
 }
 
-// symmetricBytes returns the key length in bytes for type t. It returns 0 for asymmetric keys, and
-// for HMAC keys, whose length varies.
-func symmetricBytes(t keystate.KeyType) int {
-	switch t {
-	case keystate.ChaCha20, keystate.XChaCha20:
-		return chacha.KeySize
+// withoutID adapts one of Tink's NewKey functions to algorithm.newTinkKey. A key without an output prefix has no ID.
+func withoutID[P key.Parameters, K tinkSymmetricKey](
+	newKey func(raw secretdata.Bytes, id uint32, p P) (K, error),
+) func(secretdata.Bytes, key.Parameters) (key.Key, error) {
+	return func(raw secretdata.Bytes, p key.Parameters) (key.Key, error) {
+		own, ok := p.(P)
+		if !ok {
+			return nil, ErrKeyType
+		}
+		return newKey(raw, 0, own)
 	}
-	return aesBytes(t)
-}
-
-// aesBytes returns the key length in bytes for an AES key type, and 0 for other types.
-func aesBytes(t keystate.KeyType) int {
-	switch t {
-	case keystate.AES128GCM:
-		return 16
-	case keystate.AES256GCM:
-		return 32
-	}
-	return 0
 }

@@ -16,15 +16,20 @@ type Request interface {
 // fairshare.Job.Acquire, and the Use is no longer safe for concurrent use.
 func (u *Use) ChargeTo(r Request) { u.request = r }
 
+// cost says which actions with a key type take more CPU time than the rest of a typical request.
+type cost int
+
+const (
+	cheap              cost = iota + 1 // none of them
+	expensiveIfPrivate                 // those that generate or use the private key
+	expensive                          // all of them
+)
+
 // Expensive reports whether an action with a key of type t takes more CPU time than the rest of a typical request.
 func Expensive(t keystate.KeyType, action pass.Action) bool {
-	switch t {
-	case keystate.ECDSAP256, keystate.Ed25519:
-		return false
-	case keystate.RSA2048:
-		return action != pass.Verify && action != pass.Encrypt
-	}
-	return t.Asymmetric()
+	c := algorithmOf(t).cost
+	private := action != pass.Verify && action != pass.Encrypt
+	return c == expensive || (c == expensiveIfPrivate && private)
 }
 
 // acquireCPU waits for a slot if the operation is expensive. Call it before admit, so that an operation doesn't start

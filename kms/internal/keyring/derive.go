@@ -1,8 +1,6 @@
 package keyring
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/ed25519"
 	"crypto/hkdf"
 	"crypto/hmac"
@@ -10,8 +8,6 @@ import (
 	"crypto/x509"
 	"encoding/binary"
 	"fmt"
-
-	chacha "golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
@@ -81,7 +77,7 @@ func (d *Derived) encrypt(action pass.Action, v *keystate.KeyVersion, plaintext,
 	defer clear(keys)
 	aead, err := newAEAD(v.Type, keys[:size])
 	if err != nil {
-		return nil, ErrDamaged
+		return nil, err
 	}
 	if !d.convergent {
 		return (&randomNonce{aead: aead}).Encrypt(plaintext, aad)
@@ -104,7 +100,7 @@ func (d *Derived) decrypt(action pass.Action, v *keystate.KeyVersion, ciphertext
 	defer clear(key)
 	aead, err := newAEAD(v.Type, key)
 	if err != nil {
-		return nil, ErrDamaged
+		return nil, err
 	}
 	return (&secret{aead: &randomNonce{aead: aead}}).decrypt(ciphertext, aad)
 }
@@ -135,20 +131,6 @@ func (d *Derived) parent(action pass.Action, v *keystate.KeyVersion, fits bool, 
 		return nil, errNoContext
 	}
 	return d.use.secret(s, v)
-}
-
-func newAEAD(t keystate.KeyType, key []byte) (cipher.AEAD, error) {
-	switch t {
-	case keystate.ChaCha20:
-		return chacha.New(key)
-	case keystate.XChaCha20:
-		return chacha.NewX(key)
-	}
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, err
-	}
-	return cipher.NewGCM(block)
 }
 
 // Sign is Use.Sign with the derived Ed25519 key. It also returns the 32 bytes of that key's public

@@ -133,6 +133,9 @@ func DeviceKeyType(spki []byte) (keystate.KeyType, error) {
 	}
 
 	for _, t := range keystate.KeyTypes() {
+		if !t.FitsDevice() {
+			continue
+		}
 		if key, ok := public.(*ecdsa.PublicKey); ok && t.ECDSA() && key.Curve == curve(t) {
 			return t, nil
 		}

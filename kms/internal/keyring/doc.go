@@ -10,5 +10,5 @@
 // the version's record. No operation starts after Keyring.Seal.
 //
 // Start reading at Keyring.Open, then Use.Sign, then openSecret. For keys in a device, read
-// Keyring.Adopt and Use.signInDevice.
+// Keyring.Adopt and Use.signInDevice. The key types are declared in key_type.go.
 package keyring

@@ -146,11 +146,7 @@ func importSymmetric(t keystate.KeyType, raw []byte, shortest int) (key.Key, err
 		k, err := tinkHMAC(secretOf(raw))
 		return k, maskTinkError(err)
 	}
-	p, err := parameters(t)
-	if err != nil {
-		return nil, err
-	}
-	k, err := symmetricKey(p, secretOf(raw))
+	k, err := symmetricKey(t, secretOf(raw))
 	return k, maskTinkError(err)
 }
 

@@ -78,8 +78,8 @@ func externalKey(t testing.TB, typ keystate.KeyType) (plain, spki []byte) {
 		_, private, err = ed25519.GenerateKey(rand.Reader)
 	case typ.MLDSA():
 		return externalMLDSA(t, typ)
-	case typ == keystate.AES128GCM:
-		return randomBytes(16), nil
+	case typ.AEAD():
+		return randomBytes(symmetricBytes(typ)), nil
 	default:
 		return randomBytes(32), nil
 	}

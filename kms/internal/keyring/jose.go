@@ -2,6 +2,7 @@ package keyring
 
 import (
 	"crypto/hmac"
+	"slices"
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/pass"
@@ -16,30 +17,31 @@ func CheckAlg(t keystate.KeyType, alg jose.Alg) error {
 	if !t.Known() {
 		return unknownType(t)
 	}
-	if t.MLDSA() && string(alg) != string(mldsaSet(t)) {
-		return ErrAlg
-	}
-	if !alg.Known() || algKty(t) != alg.Kty() || alg.Kty() == jose.KtyEC && curve(t).Params().Name != alg.Crv() {
+	if !slices.Contains(algorithmOf(t).jws, alg) {
 		return ErrAlg
 	}
 	return nil
 }
 
-// algKty returns the JWK key type for t, or "none" if t cannot sign.
-func algKty(t keystate.KeyType) string {
-	switch {
-	case t.ECDSA():
-		return jose.KtyEC
-	case t.RSA():
-		return jose.KtyRSA
-	case t == keystate.Ed25519:
-		return jose.KtyOKP
-	case t.MLDSA():
-		return jose.KtyAKP
-	case t == keystate.HMAC:
-		return jose.KtyOct
+// Algs returns the JOSE algorithms with which keys of type t can sign. The first has the type's usual hash.
+func Algs(t keystate.KeyType) []jose.Alg { return slices.Clone(algorithmOf(t).jws) }
+
+// TypeFor returns the first key type that can sign with alg, which for RSA is the smallest. Error: ErrAlg.
+func TypeFor(alg jose.Alg) (keystate.KeyType, error) {
+	for _, t := range keystate.KeyTypes() {
+		if CheckAlg(t, alg) == nil {
+			return t, nil
+		}
 	}
-	return "none"
+	return "", ErrAlg
+}
+
+// SignatureSize returns the length in bytes of the signatures that SignJOSE makes. It is 0 if t can't sign JWTs.
+func SignatureSize(t keystate.KeyType, alg jose.Alg) int {
+	if t == keystate.HMAC {
+		return alg.MinKeySize() // both are as long as the hash
+	}
+	return algorithmOf(t).signatureBytes
 }
 
 // SignJOSE signs a JWS signing input with the given key version. Pass the algorithm that the key's

@@ -18,21 +18,30 @@ import (
 // RSA-OAEP-256 with any supported content encryption. AES keys use "dir" (direct encryption) with
 // AES-GCM of the same key length. Errors: ErrKeyType, ErrAlg.
 func CheckJWE(t keystate.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
-	switch {
-	case !t.Known():
-		return unknownType(t)
-	case t.RSA() && alg == jose.RSAOAEP256 && enc.Known():
-		return nil
-	case t == keystate.AES128GCM && alg == jose.Dir && enc == jose.A128GCM:
-		return nil
-	case t == keystate.AES256GCM && alg == jose.Dir && enc == jose.A256GCM:
-		return nil
+	if err := checkKeyAlg(t, alg); err != nil {
+		return err
 	}
-	return ErrAlg
+
+	otherCipher := alg == jose.Dir && enc != algorithmOf(t).jweEnc
+	if !enc.Known() || otherCipher {
+		return ErrAlg
+	}
+	return nil
+}
+
+// checkKeyAlg is CheckJWE without the content encryption.
+func checkKeyAlg(t keystate.KeyType, alg jose.KeyAlg) error {
+	if !t.Known() {
+		return unknownType(t)
+	}
+	if alg == "" || alg != algorithmOf(t).jweAlg {
+		return ErrAlg
+	}
+	return nil
 }
 
 // FitsJWE reports whether keys of type t support the JWE key management algorithm alg.
-func FitsJWE(t keystate.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
+func FitsJWE(t keystate.KeyType, alg jose.KeyAlg) bool { return checkKeyAlg(t, alg) == nil }
 
 // DecryptJWE decrypts a token with the given key version. The algorithm must come from the key's
 // configuration, not from the token. Successful decryption authenticates the sender only with the
@@ -51,7 +60,7 @@ func (u *Use) DecryptJWE(v *keystate.KeyVersion, alg jose.KeyAlg, e *jose.Encryp
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckJWE(v.Type, alg, defaultEnc(v.Type)); err != nil {
+	if err := checkKeyAlg(v.Type, alg); err != nil {
 		return nil, err
 	}
 	if e.Header.Alg != alg || CheckJWE(v.Type, alg, e.Header.Enc) != nil {
@@ -65,14 +74,6 @@ func (u *Use) DecryptJWE(v *keystate.KeyVersion, alg jose.KeyAlg, e *jose.Encryp
 		return decryptJWE(&oaep{key: x.rsaKey(), alg: alg, enc: e.Header.Enc}, e)
 	}
 	return x.decryptDir(e)
-}
-
-// defaultEnc returns a JWE content encryption algorithm that key type t supports.
-func defaultEnc(t keystate.KeyType) jose.Enc {
-	if t == keystate.AES128GCM {
-		return jose.A128GCM
-	}
-	return jose.A256GCM
 }
 
 // decryptDir decrypts a JWE with alg "dir" (RFC 7518, section 5.3). It joins the IV, ciphertext and

@@ -197,12 +197,11 @@ func TestHMACKeysAreIndependent(t *testing.T) {
 // encryptedUnder returns a ciphertext made by using raw as a key of type typ.
 func encryptedUnder(t testing.TB, typ keystate.KeyType, raw []byte) []byte {
 	t.Helper()
-	if typ == keystate.AES128GCM {
-		raw = raw[:16]
+	ciphertext, err := independent(t, typ, raw[:symmetricBytes(typ)]).Encrypt([]byte("x"), nil)
+	if err != nil {
+		t.Fatal(err)
 	}
-	aead := independent(t, typ, raw)
-	nonce := make([]byte, aead.NonceSize())
-	return aead.Seal(nonce, nonce, []byte("x"), nil)
+	return ciphertext
 }
 
 func TestHMACKeysHaveTheSizeAskedFor(t *testing.T) {

@@ -27,27 +27,6 @@ type mldsaSigner interface {
 // mldsaVerifier reports whether sig is one public key's signature of message (FIPS 204, algorithm 3).
 type mldsaVerifier func(message, sig []byte) bool
 
-// mldsaSet returns the parameter set of key type t, or "" if t is not ML-DSA.
-func mldsaSet(t keystate.KeyType) mldsakey.Parameters {
-	switch t {
-	case keystate.MLDSA44:
-		return mldsakey.MLDSA44
-	case keystate.MLDSA65:
-		return mldsakey.MLDSA65
-	case keystate.MLDSA87:
-		return mldsakey.MLDSA87
-	}
-	return ""
-}
-
-// tinkMLDSAParameters returns Tink's parameters for an ML-DSA key type. Tink rejects other types.
-func tinkMLDSAParameters(t keystate.KeyType) (*tinkmldsa.Parameters, error) {
-	instances := map[keystate.KeyType]tinkmldsa.Instance{
-		keystate.MLDSA44: tinkmldsa.MLDSA44, keystate.MLDSA65: tinkmldsa.MLDSA65, keystate.MLDSA87: tinkmldsa.MLDSA87,
-	}
-	return tinkmldsa.NewParameters(instances[t], tinkmldsa.VariantNoPrefix)
-}
-
 // fromTinkMLDSA expands the seed of a key whose parameters match t. Tink has expanded it too, with
 // its own code, and both must arrive at the same public key. Error: ErrDamaged.
 func fromTinkMLDSA(t keystate.KeyType, k *tinkmldsa.PrivateKey) (*secret, error) {
@@ -103,10 +82,10 @@ func importMLDSA(t keystate.KeyType, der []byte) (_ key.Key, isMLDSA bool, _ err
 	case x.Public != nil && !bytes.Equal(x.Public, signer.publicKey()):
 		return nil, true, importError("the public ML-DSA key doesn't match the seed")
 	}
-	p, err := tinkMLDSAParameters(t)
+	p, err := parameters(t)
 	if err != nil {
 		return nil, true, maskTinkError(err)
 	}
-	k, err := tinkmldsa.NewPrivateKey(secretOf(x.Seed), 0, p)
+	k, err := tinkmldsa.NewPrivateKey(secretOf(x.Seed), 0, p.(*tinkmldsa.Parameters))
 	return k, true, maskTinkError(err)
 }

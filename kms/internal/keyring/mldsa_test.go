@@ -70,8 +70,8 @@ func adoptMLDSA(k *Keyring, typ keystate.KeyType, der []byte) (*keystate.KeyVers
 // tinkAcceptsMLDSA verifies with Tink, whose ML-DSA shares no code with the library that signs.
 func tinkAcceptsMLDSA(t *testing.T, v *keystate.KeyVersion, message, sig []byte) bool {
 	t.Helper()
-	p, _ := tinkMLDSAParameters(v.Type)
-	public, err := tinkmldsa.NewPublicKey(v.Public[22:], 0, p)
+	p, _ := parameters(v.Type)
+	public, err := tinkmldsa.NewPublicKey(v.Public[22:], 0, p.(*tinkmldsa.Parameters))
 	if err != nil {
 		t.Fatal(err)
 	}

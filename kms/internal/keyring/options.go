@@ -127,6 +127,8 @@ func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 				ErrDigestLength, len(input), t, longest)
 		}
 		return input, nil
+	case !t.ECDSA():
+		return nil, unsupported(t, "hash_algorithm=none")
 	}
 	// Accept only digest lengths, because ECDSA silently truncates longer input. If a caller passed
 	// a whole message, the signature would be valid for every message with the same prefix.
@@ -140,34 +142,15 @@ func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 
 // Fits reports whether sig has the length and encoding of a signature by a key of type t.
 func (o Options) Fits(t keystate.KeyType, sig []byte) bool {
-	switch {
-	case t.RSA():
-		return len(sig) == rsaBits(t)/8
-	case t.ECDSA() && o.JWS:
-		return len(sig) == 2*scalarSize(curve(t))
-	case t.ECDSA():
+	if t.ECDSA() && !o.JWS {
 		_, err := rawFromDER(sig, scalarSize(curve(t)))
 		return err == nil
 	}
-	// RFC 8032, section 5.1.6, and FIPS 204, table 2.
-	return len(sig) == map[keystate.KeyType]int{keystate.Ed25519: 64, keystate.MLDSA44: 2420, keystate.MLDSA65: 3309, keystate.MLDSA87: 4627}[t]
+	return t.Signs() && len(sig) == algorithmOf(t).signatureBytes
 }
 
 func unknownType(t keystate.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }
 
 func unsupported(t keystate.KeyType, operation string) error {
 	return fmt.Errorf("key type %s %w %s", t, ErrUnsupported, operation)
-}
-
-// rsaBits returns the modulus size of an RSA key type in bits, or 0 if t is not RSA.
-func rsaBits(t keystate.KeyType) int {
-	switch t {
-	case keystate.RSA2048:
-		return 2048
-	case keystate.RSA3072:
-		return 3072
-	case keystate.RSA4096:
-		return 4096
-	}
-	return 0
 }

@@ -25,6 +25,9 @@ type publicKey struct {
 // as crypto/x509 would encode it, and lie on its curve. Otherwise the error is ErrDamaged. For
 // symmetric types, spki must be empty and the result is nil.
 func parsePublic(t keystate.KeyType, spki []byte) (*publicKey, error) {
+	if !t.Known() {
+		return nil, ErrDamaged
+	}
 	if !t.Asymmetric() {
 		if len(spki) != 0 {
 			return nil, ErrDamaged

@@ -11,9 +11,6 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/tink-crypto/tink-go/v2/aead/aesgcm"
-	"github.com/tink-crypto/tink-go/v2/aead/chacha20poly1305"
-	"github.com/tink-crypto/tink-go/v2/aead/xchacha20poly1305"
 	"github.com/tink-crypto/tink-go/v2/insecurecleartextkeyset"
 	"github.com/tink-crypto/tink-go/v2/keyset"
 	tinkmldsa "github.com/tink-crypto/tink-go/v2/signature/mldsa"
@@ -33,7 +30,7 @@ const recordFile = "SIGNET_TEST_KEYRING_RECORD"
 //	<mount>/<name>/<number> <form> <hex>
 //
 // where form is keyset (Tink's, serialized), pkcs8, sec1, ecdsa-d, ed25519-seed,
-// pkcs1, rsa-d, rsa-p, rsa-q, mldsa-seed, mldsa-k, aes, chacha20 or hmac.
+// pkcs1, rsa-d, rsa-p, rsa-q, mldsa-seed, mldsa-k, cipher or hmac.
 func record(b *barrier.Barrier, v *keystate.KeyVersion, h *keyset.Handle) error {
 	path := os.Getenv(recordFile)
 	if path == "" {
@@ -104,17 +101,11 @@ func clearForms(h *keyset.Handle, x *secret) ([]clearForm, error) {
 		if err != nil {
 			return nil, err
 		}
-		switch k := primary.Key().(type) {
-		case *aesgcm.Key:
-			forms = append(forms, clearForm{"aes", clearBytes(k.KeyBytes())})
-		case *chacha20poly1305.Key:
-			forms = append(forms, clearForm{"chacha20", clearBytes(k.KeyBytes())})
-		case *xchacha20poly1305.Key:
-			forms = append(forms, clearForm{"chacha20", clearBytes(k.KeyBytes())})
-		default:
-			return nil, fmt.Errorf("no form of a %T is recorded", k)
+		k, ok := primary.Key().(tinkSymmetricKey)
+		if !ok {
+			return nil, fmt.Errorf("no form of a %T is recorded", primary.Key())
 		}
-		return forms, nil
+		return append(forms, clearForm{"cipher", clearBytes(k.KeyBytes())}), nil
 	}
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {

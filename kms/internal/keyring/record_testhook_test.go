@@ -16,6 +16,7 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,7 +58,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 	k := New()
 	k.Unseal(b)
 	versions := make(map[keystate.KeyType]*keystate.KeyVersion)
-	types := []keystate.KeyType{keystate.ECDSAP256, keystate.ECDSAP384, keystate.ECDSAP521, keystate.Ed25519, keystate.RSA2048, keystate.AES256GCM, keystate.AES128GCM, keystate.ChaCha20, keystate.XChaCha20, keystate.HMAC, keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87}
+	types := slices.DeleteFunc(keystate.KeyTypes(), func(typ keystate.KeyType) bool { return rsaBits(typ) > 2048 })
 	for i, typ := range types {
 		versions[typ] = generated(t, k, "web", uint32(i+1), typ)
 	}
@@ -91,7 +92,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 			continue
 		}
 		if typ.AEAD() {
-			key := append(forms["aes"], forms["chacha20"]...)
+			key := forms["cipher"]
 			if len(forms) != 2 || !opensWith(t, typ, key, encrypted(t, k, v, []byte("x"), nil)) {
 				t.Errorf("%s: the key does not decrypt", typ)
 			}
@@ -115,9 +116,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 
 func opensWith(t *testing.T, typ keystate.KeyType, key, ct []byte) bool {
 	t.Helper()
-	aead := independent(t, typ, key)
-	n := aead.NonceSize()
-	_, err := aead.Open(nil, ct[:n], ct[n:], nil)
+	_, err := independent(t, typ, key).Decrypt(ct, nil)
 	return err == nil
 }
 

@@ -53,7 +53,7 @@ func TestKeyHoldingTypesAreRedacted(t *testing.T) {
 		if typ.MLDSA() {
 			values["mldsa "+string(typ)] = x.mldsa
 		}
-		if typ == keystate.ChaCha20 || typ == keystate.XChaCha20 {
+		if typ.AEAD() {
 			values["cipher "+string(typ)] = x.aead
 		}
 		values["foreign "+string(typ)] = struct {

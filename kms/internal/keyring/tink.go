@@ -3,13 +3,10 @@ package keyring
 import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
-	"crypto/elliptic"
 	"crypto/rsa"
 	"math/big"
 
 	"github.com/tink-crypto/tink-go/v2/aead/aesgcm"
-	"github.com/tink-crypto/tink-go/v2/aead/chacha20poly1305"
-	"github.com/tink-crypto/tink-go/v2/aead/xchacha20poly1305"
 	"github.com/tink-crypto/tink-go/v2/insecuresecretdataaccess"
 	"github.com/tink-crypto/tink-go/v2/key"
 	"github.com/tink-crypto/tink-go/v2/keyset"
@@ -24,41 +21,51 @@ import (
 
 // parameters returns Tink's parameters for key type t, always without an output prefix. The hash
 // and padding that they specify are ignored, because signing goes through the standard library and
-// takes both from the request.
+// takes both from the request. Error: ErrKeyType.
 func parameters(t keystate.KeyType) (key.Parameters, error) {
-	switch t {
-	case keystate.ECDSAP256:
-		return tinkecdsa.NewParameters(tinkecdsa.NistP256, tinkecdsa.SHA256, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case keystate.ECDSAP384:
-		return tinkecdsa.NewParameters(tinkecdsa.NistP384, tinkecdsa.SHA384, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case keystate.ECDSAP521:
-		return tinkecdsa.NewParameters(tinkecdsa.NistP521, tinkecdsa.SHA512, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case keystate.Ed25519:
-		p, err := tinked25519.NewParameters(tinked25519.VariantNoPrefix)
-		return &p, err
-	case keystate.RSA2048, keystate.RSA3072, keystate.RSA4096:
+	newParameters := algorithmOf(t).parameters
+	if newParameters == nil {
+		return nil, ErrKeyType
+	}
+	return newParameters()
+}
+
+func aesGCMParameters(keyBytes int) func() (key.Parameters, error) {
+	return func() (key.Parameters, error) {
+		return aesgcm.NewParameters(aesgcm.ParametersOpts{
+			KeySizeInBytes: keyBytes,
+			IVSizeInBytes:  12,
+			TagSizeInBytes: 16,
+			Variant:        aesgcm.VariantNoPrefix,
+		})
+	}
+}
+
+func ecdsaParameters(c tinkecdsa.CurveType, hash tinkecdsa.HashType) func() (key.Parameters, error) {
+	return func() (key.Parameters, error) {
+		return tinkecdsa.NewParameters(c, hash, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
+	}
+}
+
+func ed25519Parameters() (key.Parameters, error) {
+	p, err := tinked25519.NewParameters(tinked25519.VariantNoPrefix)
+	return &p, err
+}
+
+func rsaParameters(bits int) func() (key.Parameters, error) {
+	return func() (key.Parameters, error) {
 		return rsassapss.NewParameters(rsassapss.ParametersValues{
-			ModulusSizeBits: rsaBits(t),
+			ModulusSizeBits: bits,
 			SigHashType:     rsassapss.SHA256,
 			MGF1HashType:    rsassapss.SHA256,
 			PublicExponent:  65537, // FIPS 186-5, section A.1.1, requires an exponent above 2^16
 			SaltLengthBytes: 32,
 		}, rsassapss.VariantNoPrefix)
-	case keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87:
-		return tinkMLDSAParameters(t)
-	case keystate.AES128GCM, keystate.AES256GCM:
-		return aesgcm.NewParameters(aesgcm.ParametersOpts{
-			KeySizeInBytes: aesBytes(t),
-			IVSizeInBytes:  12,
-			TagSizeInBytes: 16,
-			Variant:        aesgcm.VariantNoPrefix,
-		})
-	case keystate.ChaCha20:
-		return chacha20poly1305.NewParameters(chacha20poly1305.VariantNoPrefix)
-	case keystate.XChaCha20:
-		return xchacha20poly1305.NewParameters(xchacha20poly1305.VariantNoPrefix)
 	}
-	return nil, ErrKeyType
+}
+
+func mldsaParameters(instance tinkmldsa.Instance) func() (key.Parameters, error) {
+	return func() (key.Parameters, error) { return tinkmldsa.NewParameters(instance, tinkmldsa.VariantNoPrefix) }
 }
 
 // newKeyset generates a keyset with a primary key of type t and a companion HMAC key. Generating an
@@ -86,18 +93,18 @@ func addFresh(m *keyset.Manager, t keystate.KeyType, size int) (id uint32, err e
 	if t == keystate.HMAC {
 		return addFreshMAC(m, size)
 	}
-	p, err := parameters(t)
-	if err != nil {
-		return 0, err
-	}
 	if t.Asymmetric() {
+		p, err := parameters(t)
+		if err != nil {
+			return 0, err
+		}
 		return m.AddNewKeyFromParameters(p)
 	}
 	raw, err := secretdata.NewBytesFromRand(uint32(symmetricBytes(t)))
 	if err != nil {
 		return 0, err
 	}
-	k, err := symmetricKey(p, raw)
+	k, err := symmetricKey(t, raw)
 	if err != nil {
 		return 0, err
 	}
@@ -151,7 +158,7 @@ func fromTink(t keystate.KeyType, k key.Key) (*secret, error) {
 	case *tinkmldsa.PrivateKey:
 		return fromTinkMLDSA(t, k)
 	}
-	return fromTinkCipher(k)
+	return fromTinkCipher(t, k)
 }
 
 func fromTinkRSA(k *rsassapss.PrivateKey) (*secret, error) {
@@ -186,16 +193,3 @@ func toBigInt(b secretdata.Bytes) *big.Int {
 
 // clearBytes returns a plaintext copy of Tink's secret bytes. It does not wipe b.
 func clearBytes(b secretdata.Bytes) []byte { return b.Data(insecuresecretdataaccess.Token{}) }
-
-// curve returns the curve of an ECDSA key type, or nil if t is not ECDSA.
-func curve(t keystate.KeyType) elliptic.Curve {
-	switch t {
-	case keystate.ECDSAP256:
-		return elliptic.P256()
-	case keystate.ECDSAP384:
-		return elliptic.P384()
-	case keystate.ECDSAP521:
-		return elliptic.P521()
-	}
-	return nil
-}

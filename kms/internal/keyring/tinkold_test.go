@@ -40,11 +40,13 @@ func oldOptions(t keystate.KeyType) Options {
 	return Options{}
 }
 
-// opens reports whether the keyring can use keysets of type t from the old Tink library. That is
-// true of every type except RSA: the keyring needs RSA-PSS keysets, which that library cannot
-// create.
+// opens reports whether the keyring can use keysets of type t from the old Tink library. That library has no ML-DSA,
+// and can't create the RSA-PSS keysets that the keyring needs for RSA.
 func opens(t keystate.KeyType) bool {
-	return !t.RSA() && !t.MLDSA() // the old library has no ML-DSA
+	return slices.Contains([]keystate.KeyType{
+		keystate.AES128GCM, keystate.AES256GCM, keystate.ChaCha20, keystate.XChaCha20, keystate.HMAC,
+		keystate.ECDSAP256, keystate.ECDSAP384, keystate.ECDSAP521, keystate.Ed25519,
+	}, t)
 }
 
 // The keyring can use keysets created by the old Tink library, github.com/google/tink/go. The

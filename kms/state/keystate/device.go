@@ -8,9 +8,6 @@ type Device struct {
 	Reported map[string]string `codec:"r,omitempty"` // what the device said about the key at its adoption
 }
 
-// FitsDevice reports whether a key of this type can be in a device.
-func (t KeyType) FitsDevice() bool { return t.ECDSA() || t.RSA() || t == Ed25519 }
-
 // MayHaveSignedElsewhere reports whether an issuer must expect tokens that v signed outside Signet. That is assumed of
 // every imported key, but of a device key only if the operator gave the lifetime of such tokens.
 func (v *KeyVersion) MayHaveSignedElsewhere() bool {

@@ -90,8 +90,10 @@ func (k *Key) Labelled() Labels {
 	return *k.Labels
 }
 
-// MinLevel returns the lowest cluster feature level that supports every field set in k.
-func (k *Key) MinLevel() uint64 {
+// MinLevel returns the lowest cluster feature level that supports k's type and every field set in k.
+func (k *Key) MinLevel() uint64 { return max(k.Type.MinLevel(), k.levelOfFields()) }
+
+func (k *Key) levelOfFields() uint64 {
 	if k.PublicJWKS {
 		return feature.PublicJWKS
 	}

@@ -128,19 +128,25 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 	v.Activated, v.Suspended, v.Retired, v.RemoveAt, v.Compromised, v.Destroyed = 0, 0, 0, 0, 0, 0
 }
 
-// MinLevel returns the lowest cluster feature level that supports every field set in v.
+// MinLevel returns the lowest cluster feature level that supports v's type and every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
+	level := max(v.Type.MinLevel(), v.levelOfFields())
+	if v.Device != nil { // below that level, an older node would reject the command that the others apply
+		level = max(level, v.Type.declaration().deviceLevel)
+	}
+	return level
+}
+
+func (v *KeyVersion) levelOfFields() uint64 {
 	switch {
-	case v.Device != nil && v.Type == Ed25519: // an older node would reject the command that the others apply
-		return feature.Ed25519DeviceKeys
 	case v.JWTKID != "" || len(v.SecretSum) != 0 || v.Device != nil:
 		return max(feature.JWTKID, feature.SecretSums, feature.DeviceKeys)
 	case v.OpenPGP != nil:
 		return feature.OpenPGP
 	case v.Alg != "" || v.Iss != "" || v.PartnerKID != "":
 		return max(feature.AlgorithmPerVersion, feature.OutboundIssuers)
-	case v.Type.MLDSA() || len(v.Certificates) != 0 || v.Imported && v.PublicOnly():
-		return max(feature.MLDSAKeys, feature.VaultTransit)
+	case len(v.Certificates) != 0 || v.Imported && v.PublicOnly():
+		return feature.VaultTransit
 	case len(v.Fingerprint) != 0:
 		return feature.Fingerprints
 	case v.FormerTTL != 0:

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/poll"
@@ -37,9 +38,7 @@ func (w *watcher) tokensOfIssuers(ok func(apitest.Reply) apitest.Reply) {
 	}
 }
 
-func encrypts(typ string) bool {
-	return slices.Contains([]string{"aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}, typ)
-}
+func encrypts(typ string) bool { return keystate.KeyType(typ).AEAD() }
 
 // The test exercises most of the API and also sends each kind of secret in places where it does not
 // belong. No share, token or key may then appear in a file, in the server log, or in any response

@@ -34,12 +34,12 @@ func referenceAEAD(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD
 	var err error
 	switch typ {
 	case "chacha20-poly1305":
-		aead, err = chacha20poly1305.New(keys[typ+"/1 chacha20"])
+		aead, err = chacha20poly1305.New(keys[typ+"/1 cipher"])
 	case "xchacha20-poly1305":
-		aead, err = chacha20poly1305.NewX(keys[typ+"/1 chacha20"])
+		aead, err = chacha20poly1305.NewX(keys[typ+"/1 cipher"])
 	default:
 		var block cipher.Block
-		if block, err = aes.NewCipher(keys[typ+"/1 aes"]); err == nil {
+		if block, err = aes.NewCipher(keys[typ+"/1 cipher"]); err == nil {
 			aead, err = cipher.NewGCM(block)
 		}
 	}
