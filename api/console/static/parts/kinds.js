@@ -10,6 +10,7 @@
 //   default       what the server uses if it is left out
 //   zeroCounts    a zero or empty value differs from an absent one; in an overlay, this may be a function of the settings
 //   fixed, later  it can be set only at creation, or only afterward
+//   traits        for the type of a key, the family and capabilities of each option
 // An overlay may replace those, and adds presentation:
 //   label, rows, mono, placeholder   how its control looks; the label defaults to the setting's name
 //   words, hide   the labels of some options, and the options that the form doesn't offer
@@ -41,11 +42,23 @@ const deviceOf = ({ device }) => device && { device };
 const inSoftware = (settings) => !settings.device;
 
 export const keyTypeOf = (key) => [key.type, key.parameter_set ?? []].flat().join("-");
-const purposes = [[/^e[cd]/, "signs"], [/^ml-dsa/, "signs, post-quantum"], [/^rsa/, "signs and encrypts"], [/^aes|chacha/, "encrypts"], [/^hmac/, "makes HMACs"]];
-const keyTypes = Object.fromEntries(purposes.flatMap(([pattern, purpose]) =>
-  declared.key.type.options.filter((type) => pattern.test(type)).map((type) => [type, `${type}: ${purpose}`])));
-const isAEAD = ({ type }) => /^aes|chacha/.test(type);
-const signsJWTs = ({ type, derived }) => /^(ecdsa|ed25519|rsa|ml-dsa)/.test(type) && !derived;
+
+/** Returns what the server declares about the type of a key or a form. A type that it doesn't declare can do nothing. */
+export function traitsOf(key) {
+  const { traits } = declared.key.type;
+  return traits[key.type] ?? traits[keyTypeOf(key)] ?? {};
+}
+
+function purposeOf({ signs, encrypts, quantumSafe }) {
+  if (signs && encrypts) return "signs and encrypts";
+  if (signs) return quantumSafe ? "signs, post-quantum" : "signs";
+  return encrypts ? "encrypts" : "makes HMACs";
+}
+
+const keyTypes = Object.fromEntries(Object.entries(declared.key.type.traits)
+  .map(([type, traits]) => [type, `${type}: ${purposeOf(traits)}`]));
+const isAEAD = (settings) => traitsOf(settings).family === "aead";
+const signsJWTs = (settings) => Boolean(traitsOf(settings).signs) && !settings.derived;
 
 export const key = {
   block: "key", noun: "key", example: "release", label: below("transit"),
@@ -61,7 +74,7 @@ export const key = {
     auto_rotate_period: { label: "Rotation period", placeholder: "never", when: inSoftware },
   }, {
     key_size: { label: "Size in bytes", when: ({ type }) => type === "hmac" },
-    derived: { label: "Key derivation", when: (s) => isAEAD(s) || s.type === "ed25519" },
+    derived: { label: "Key derivation", when: (s) => Boolean(traitsOf(s).derives) },
     convergent_encryption: { when: (s) => isAEAD(s) && s.derived },
     rotation_lead_time: { label: "Lead time", placeholder: "none" },
     public_jwks: { label: "Public JWKS", when: signsJWTs },
@@ -72,7 +85,7 @@ export const key = {
 /** Where this node publishes an issuer's documents, as the browser reaches it. */
 export const issuerURL = (name) => new URL("../issuers/", location.href).href + name;
 const own = (settings) => !settings.outbound;
-const rsaTypes = declared.key.type.options.filter((type) => type.startsWith("rsa-"));
+const rsaTypes = declared.key.type.options.filter((type) => traitsOf({ type }).family === "rsa");
 
 export const issuer = {
   block: "issuer", noun: "issuer", example: "acme", label: (_, name) => name,

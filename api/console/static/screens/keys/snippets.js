@@ -2,6 +2,7 @@
 import { Code } from "../../parts/code.js";
 import { Button, Section } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
+import { traitsOf } from "../../parts/kinds.js";
 import { mountFlag } from "../../parts/listing.js";
 import { serverAddress } from "../../parts/route.js";
 import { isPlainPath } from "../../parts/text.js";
@@ -52,19 +53,19 @@ const cosign = ({ address, mount, name, file, key }) => key.type === "ecdsa-p256
   `  --bundle app.sigstore.json ${file}`,
 ], "Nothing goes to a public transparency log."];
 
-const git = ({ address, name, flags, ask, key }) => /^(ecdsa-p|ed25519|rsa)/.test(key.type) && [[
+const git = ({ address, name, flags, ask, family }) => ["ecdsa", "ed25519", "rsa"].includes(family) && [[
   `export SIGNET_ADDR="${address}"`,
   "git config gpg.format ssh",
   `git config user.signingKey "key::$(signet key read ${name}${flags} --ssh)"`,
   `signet agent --key ${name}${flags}${ask} -- git tag -s v1.0.0 -m "Release 1.0.0"`,
 ], "The agent stands in for ssh-agent."];
 
-const pkcs11 = ({ address, name, flags, ask, file, key, prehashed }) => prehashed && [[
+const pkcs11 = ({ address, name, flags, ask, file, family, prehashed }) => prehashed && [[
   `export SIGNET_ADDR="${address}"`,
   `openssl dgst -sha256 -binary ${file} > app.digest`,
   `signet agent --key ${name}${flags}${ask} -- \\`,
   `  pkcs11-tool --module ${pkcs11Module} --sign \\`,
-  key.type.startsWith("rsa") ? "    --mechanism RSA-PKCS-PSS --hash-algorithm SHA256 --mgf MGF1-SHA256 \\"
+  family === "rsa" ? "    --mechanism RSA-PKCS-PSS --hash-algorithm SHA256 --mgf MGF1-SHA256 \\"
     : "    --mechanism ECDSA --signature-format openssl \\",
   "    --input-file app.digest --output-file app.sig",
 ], `In other tools, use the URI pkcs11:token=${name}.`];
@@ -73,9 +74,10 @@ function snippetsOf(key, mount) {
   const address = serverAddress();
   const verb = key.keys[key.default_version]?.public_only && key.supports_signing ? "verify" : verbsOf(key)[0];
   if (!isPlainPath(`${mount}/${key.name}`) || /[^\w.:/[\]~%-]/.test(address)) return []; // nothing below is escaped
+  const { family } = traitsOf(key);
   const facts = {
     key, address, mount, verb, name: key.name, flags: ["", ...mountFlag(mount)].join(" "),
-    file: key.supports_signing ? "app.tar.gz" : "data.txt", prehashed: /^(ecdsa|rsa)/.test(key.type),
+    file: key.supports_signing ? "app.tar.gz" : "data.txt", family, prehashed: ["ecdsa", "rsa"].includes(family),
     ask: key.approval_rule && verb === "sign" ? ' --ask "Release 1.0.0"' : "",
   };
   const tools = {
