@@ -6,9 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -16,8 +14,8 @@ import (
 )
 
 // Verify checks a credential. It chooses the role with [Attempt.UseRole], reports each rule with
-// [Attempt.Pass] or [Attempt.Fail], and goes on after a failure where it can, so that an explanation
-// is complete. It returns the identity, or nil after a failure.
+// [Attempt.Report], [Attempt.Pass], or [Attempt.Fail], and goes on after a failure where it can, so that an
+// explanation is complete. It returns the identity, or nil after a failure.
 //
 // A request is verified again if its role changes meanwhile. What may be done only once goes into Call.Kept.
 type Verify func(*Attempt) *Identity
@@ -31,13 +29,14 @@ type Identity struct {
 	BatchProof func() []byte // see auth.Login; it may be nil
 }
 
-// Attempt is one login, or the explanation of one.
+// Attempt is one login, the explanation of a login, or a renewal.
 type Attempt struct {
 	Call    *node.Call
 	Mount   *mounts.Mount
 	Config  *authstate.ExternalConfig // nil if the mount has no settings
 	Role    *authstate.ExternalRole   // set by UseRole
 	Explain bool                      // an operator asks, and no token is issued
+	Renewal bool                      // see NewRenewal
 
 	checks  []wire.LoginCheck
 	failed  wire.LoginCheck // the first check that failed
@@ -60,8 +59,11 @@ func (a *Attempt) Pass(rule string) {
 // the detail, which may quote claims, but never the credential.
 func (a *Attempt) Fail(rule string, told error, detail string, args ...any) {
 	check := wire.LoginCheck{Rule: rule, Detail: shorten(gate.Scrub(fmt.Sprintf(detail, args...)), maxDetail)}
-	if a.checks = append(a.checks, check); a.refusal == nil {
-		a.failed, a.refusal = check, told
+	a.checks = append(a.checks, check)
+
+	if a.refusal == nil {
+		a.failed = check
+		a.refusal = told
 	}
 }
 
@@ -77,6 +79,9 @@ func (a *Attempt) Failed() bool { return a.refusal != nil }
 
 // FailedRule returns the first rule that has failed, or "".
 func (a *Attempt) FailedRule() string { return a.failed.Rule }
+
+// LacksVerdict reports whether the first failure was that of another server; see [NoVerdict].
+func (a *Attempt) LacksVerdict() bool { return errs.Subcode(a.refusal) == wire.SubcodeNoVerdict }
 
 // UseRole sets a.Role to the named role, and reports whether it exists. If not, the attempt fails with told.
 // Vault's names are in lower case, so that spelling is tried too.
@@ -94,7 +99,8 @@ func (a *Attempt) UseRole(name string, told error) bool {
 
 // QuoteName quotes a name that a client sent, unless it cannot be one and so may be a credential.
 func QuoteName(name string) string {
-	if name != "" && !mountpath.ValidName(name) || gate.LooksSecret(name) {
+	malformed := name != "" && !mountpath.ValidName(name)
+	if malformed || gate.LooksSecret(name) {
 		return "(not a name)"
 	}
 	return fmt.Sprintf("%q", name)
@@ -106,37 +112,12 @@ func (a *Attempt) run(verify Verify) *Identity {
 	if a.aborted != nil {
 		return nil
 	}
-	if (id == nil || a.Role == nil) && !a.Failed() {
-		a.Fail("credential", errs.LoginDenied, "the method verified no identity")
-	}
-	if r := a.Role; r != nil && r.Closed {
-		a.Fail("closed", errs.LoginDenied, "a restore brought the role back; check it, and write it again to open it")
-	} else if r != nil && !a.Explain && len(r.TokenCIDRs) != 0 && !access.AddressIn(r.TokenCIDRs, a.Call.Remote) {
-		a.Fail("address", errs.LoginDenied, "the client's address is not in token_bound_cidrs: %s", strings.Join(r.TokenCIDRs, ", "))
-	}
-	if id != nil && !a.Failed() {
-		if err := checkMetadata(id.Meta); err != nil {
-			a.Fail("metadata", errs.Errorf(errs.LoginRefused, "%v", err), "%v", err)
-		}
-	}
+
+	a.applySharedRules(id)
 	if a.Failed() {
 		return nil
 	}
 	return id
-}
-
-// maxMetadata limits the keys and values of a login's metadata, in bytes. Every audit record of the token repeats them.
-const maxMetadata = 4 << 10
-
-func checkMetadata(meta map[string]string) error {
-	size := 0
-	for key, value := range meta {
-		size += len(key) + len(value)
-	}
-	if size > maxMetadata {
-		return fmt.Errorf("the token's metadata would have %d bytes, and the limit is %d: map fewer or shorter claims", size, maxMetadata)
-	}
-	return field.CheckMetadata(meta)
 }
 
 // shorten cuts s to at most the given number of bytes, and marks the cut.
