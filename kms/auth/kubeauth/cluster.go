@@ -11,7 +11,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/fairshare"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -38,6 +40,14 @@ func (s *Service) newCluster(k *authstate.KubernetesConfig) *cluster {
 		}
 	}
 	return cl
+}
+
+// signer returns the key among pem_keys that signed the token.
+func (cl *cluster) signer(ctx context.Context, cpu *fairshare.Job, token *jose.Token) ([]byte, error) {
+	if cl.err != nil {
+		return nil, cl.err
+	}
+	return cl.keys.Signer(ctx, cpu, token)
 }
 
 // client returns the client that trusts ca, or the system's CAs if that is empty.

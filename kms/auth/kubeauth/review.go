@@ -20,36 +20,70 @@ type user struct {
 	Extra    map[string][]string `json:"extra"`
 }
 
+// reviewStatus is the API server's verdict in a TokenReview.
+type reviewStatus struct {
+	Authenticated bool     `json:"authenticated"`
+	User          user     `json:"user"`
+	Audiences     []string `json:"audiences"`
+	Error         string   `json:"error"`
+}
+
 // review asks for a TokenReview (authentication.k8s.io/v1) of the caller's token.
 func (a *api) review(ctx context.Context, audience string) (user, error) {
-	var out struct {
-		Status *struct {
-			Authenticated bool     `json:"authenticated"`
-			User          user     `json:"user"`
-			Audiences     []string `json:"audiences"`
-			Error         string   `json:"error"`
-		} `json:"status"`
+	in := map[string]any{
+		"apiVersion": "authentication.k8s.io/v1",
+		"kind":       "TokenReview",
+		"spec":       map[string]any{"token": a.jwt.Reveal(), "audiences": []string{audience}},
 	}
-	status, err := a.call(ctx, http.MethodPost, "/apis/authentication.k8s.io/v1/tokenreviews", map[string]any{
-		"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": map[string]any{"token": a.jwt.Reveal(), "audiences": []string{audience}},
-	}, &out)
-	switch {
-	case status == http.StatusUnauthorized && a.bearer.kind == byCaller:
-		return user{}, fmt.Errorf("%w: it is not valid, or the mount lacks token_reviewer_jwt, without which %s", err, callerNeeds)
-	case status == http.StatusUnauthorized:
-		return user{}, noVerdict{fmt.Errorf("%w: it has expired, or is not for this API server", err)}
-	case status == http.StatusForbidden:
-		return user{}, noVerdict{fmt.Errorf("%w: bind the ClusterRole system:auth-delegator to its service account", err)}
-	case err != nil:
-		return user{}, noVerdict{err}
-	case out.Status == nil:
-		return user{}, noVerdict{errors.New("the answer is no TokenReview")}
-	case !out.Status.Authenticated:
-		return user{}, fmt.Errorf("the API server refuses the token: %s", a.scrub(out.Status.Error))
-	case !slices.Contains(out.Status.Audiences, audience): // an authenticator that knows no audiences has accepted it
-		return user{}, fmt.Errorf("the API server does not confirm the audience %q", audience)
+	var out struct {
+		Status *reviewStatus `json:"status"`
+	}
+	status, err := a.call(ctx, http.MethodPost, "/apis/authentication.k8s.io/v1/tokenreviews", in, &out)
+	if err != nil {
+		return user{}, a.reviewError(status, err)
+	}
+
+	if err := a.checkReview(out.Status, audience); err != nil {
+		return user{}, err
 	}
 	return out.Status.User, nil
+}
+
+// reviewError decides whether a failed request is a verdict on the caller's token. It is one only if the API server
+// rejected that token as the request's bearer.
+func (a *api) reviewError(status int, err error) error {
+	switch {
+	case status == http.StatusUnauthorized && a.bearer.kind == byCaller:
+		return fmt.Errorf("%w: it is not valid, or the mount lacks token_reviewer_jwt, without which %s",
+			err, callerNeeds)
+	case status == http.StatusUnauthorized:
+		return noVerdict{fmt.Errorf("%w: it has expired, or is not for this API server", err)}
+	case status == http.StatusForbidden:
+		return noVerdict{fmt.Errorf("%w: bind the ClusterRole system:auth-delegator to its service account", err)}
+	}
+	return noVerdict{err}
+}
+
+// checkReview decides whether a TokenReview authenticates the token for the role's audience (invariant 2: nothing
+// happens without a policy check, for which a login has only its credential).
+func (a *api) checkReview(review *reviewStatus, audience string) error {
+	switch {
+	case review == nil:
+		return noVerdict{errors.New("the answer is no TokenReview")}
+	case !review.Authenticated:
+		return fmt.Errorf("the API server refuses the token: %s", a.scrub(review.Error))
+	case !slices.Contains(review.Audiences, audience): // an authenticator that knows no audiences has accepted it
+		return fmt.Errorf("the API server does not confirm the audience %q", audience)
+	}
+	return nil
+}
+
+// checkSubject requires that the review confirms the subject, because the role was compared with the unverified one.
+func (a *api) checkSubject(who user, subject string) error {
+	if who.Username != subject {
+		return fmt.Errorf("the API server takes the token for %q, and not for %q", a.scrub(who.Username), subject)
+	}
+	return nil
 }
 
 // labels returns the labels of a namespace.

@@ -47,13 +47,26 @@ func parseSelector(text string) (selector, error) {
 
 func (s selector) matches(labels map[string]string) bool {
 	for _, r := range s {
-		value, found := labels[r.Key]
-		if len(r.Values) != 0 {
-			found = found && slices.Contains(r.Values, value)
-		}
-		if found != (r.Operator == "In" || r.Operator == "Exists") {
+		if !r.matches(labels) {
 			return false
 		}
 	}
 	return true
+}
+
+func (r requirement) matches(labels map[string]string) bool {
+	value, exists := labels[r.Key]
+	listed := exists && slices.Contains(r.Values, value)
+
+	switch r.Operator {
+	case "In":
+		return listed
+	case "NotIn":
+		return !listed
+	case "Exists":
+		return exists
+	case "DoesNotExist":
+		return !exists
+	}
+	return false
 }
