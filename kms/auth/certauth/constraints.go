@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
@@ -36,22 +37,27 @@ func nameConstraints(r *authstate.CertRule, cert *x509.Certificate) []nameConstr
 	}
 }
 
+func (c nameConstraint) check() error {
+	allowed := func(name string) bool { return auth.AnyGlob(c.allowed, name) }
+	if !slices.ContainsFunc(c.names, allowed) {
+		return fmt.Errorf("the certificate has %q, and the role wants one of %q", c.names, c.allowed)
+	}
+	return nil
+}
+
 // checkConstraints returns the result of each constraint that the role has.
-func checkConstraints(r *authstate.CertRule, cert *x509.Certificate) (results []result) {
+func checkConstraints(r *authstate.CertRule, cert *x509.Certificate) (checks []external.Check) {
 	for _, c := range nameConstraints(r, cert) {
-		switch {
-		case len(c.allowed) == 0:
-		case slices.ContainsFunc(c.names, func(name string) bool { return auth.AnyGlob(c.allowed, name) }):
-			results = append(results, result{rule: c.rule})
-		default:
-			results = append(results, result{c.rule, fmt.Errorf("the certificate has %q, and the role wants one of %q", c.names, c.allowed)})
+		if len(c.allowed) != 0 {
+			checks = append(checks, resultOf(c.rule, c.check()))
 		}
 	}
+
 	for _, entry := range r.RequiredExtensions {
 		required, _ := readRequirement(entry)
-		results = append(results, result{"required_extensions", required.check(cert)})
+		checks = append(checks, resultOf("required_extensions", required.check(cert)))
 	}
-	return results
+	return checks
 }
 
 // requirement is an entry of required_extensions: "OID:GLOB" for an extension that is an ASN.1 string,

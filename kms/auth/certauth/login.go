@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -15,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // maxRoles is the most roles that a login without a name tries.
@@ -31,18 +31,10 @@ var (
 const notAsked = "the listener asks for no client certificate: it needs TLS with tls_request_client_cert = true, " +
 	"or x_forwarded_for_client_cert_header for a request through a proxy"
 
-// result is the outcome of one rule. err is nil if the certificate meets it.
-type result struct {
-	rule string
-	err  error
-}
-
-// firstFailure returns the first result with an error, or nil.
-func firstFailure(results []result) *result {
-	if i := slices.IndexFunc(results, func(r result) bool { return r.err != nil }); i >= 0 {
-		return &results[i]
-	}
-	return nil
+// resultOf returns the check of a rule that the certificate meets if err is nil. Every such failure gives the client
+// the same text, so that it learns nothing about roles or CRLs.
+func resultOf(rule string, err error) external.Check {
+	return external.Check{Rule: rule, Err: err, Told: errNoMatch}
 }
 
 // Login exchanges the call's client certificate for a token. Errors: errs.LoginRefused, and those of
@@ -81,15 +73,8 @@ func (s *Service) Explain(_ context.Context, c *node.Call, req wire.ExplainLogin
 
 // verify is the method's [external.Verify]. Without a name it tries all roles.
 func (s *Service) verify(a *external.Attempt, name string, presented []*x509.Certificate) *external.Identity {
-	var roles []*authstate.ExternalRole
-	if strings.TrimSpace(name) == "" {
-		if roles = a.Call.View.ExternalRoles(a.Mount); len(roles) > maxRoles {
-			a.Fail("role", errNameNeeded, "the login names no role, and the mount has more than %d", maxRoles)
-			return nil
-		}
-	} else if a.UseRole(name, errNoMatch) {
-		roles = append(roles, a.Role)
-	} else {
+	roles, ok := candidateRoles(a, name)
+	if !ok {
 		return nil
 	}
 
@@ -100,67 +85,97 @@ func (s *Service) verify(a *external.Attempt, name string, presented []*x509.Cer
 	}
 	defer release()
 
-	v := s.judge(a.Call, a.Config, roles, presented)
+	v := s.judge(a.Config, roles, presented, a.Call.OutsideNow())
 	if a.Role == nil {
 		a.Role = v.role
 	}
-	for _, r := range v.results {
-		if r.err != nil {
-			a.Fail(r.rule, errNoMatch, "%v", r.err)
-		} else {
-			a.Pass(r.rule)
-		}
-	}
-	if a.Failed() {
+	if !a.Report(v.checks...) {
 		return nil
 	}
-	// The anchor is in the role. The rest lets a renewal without binding judge the chain again.
-	var proof []byte
-	for _, cert := range v.chain[:max(1, len(v.chain)-1)] {
-		proof = append(proof, cert.Raw...)
+
+	return &external.Identity{
+		Name:  displayName(a.Role),
+		Meta:  metadata(a.Role, presented[0]),
+		Proof: func() []byte { return proofOf(v.chain) },
 	}
-	return &external.Identity{Name: displayName(a.Role), Meta: metadata(a.Role, presented[0]), Proof: func() []byte { return proof }}
 }
 
-// verdict is what the roles of a mount make of a certificate.
+// candidateRoles returns the named role, or all of the mount's roles if the name is blank. If it returns false, the
+// attempt has failed.
+func candidateRoles(a *external.Attempt, name string) ([]*authstate.ExternalRole, bool) {
+	if strings.TrimSpace(name) != "" {
+		if !a.UseRole(name, errNoMatch) {
+			return nil, false
+		}
+		return []*authstate.ExternalRole{a.Role}, true
+	}
+
+	roles := a.Call.View.ExternalRoles(a.Mount)
+	if len(roles) > maxRoles {
+		a.Fail("role", errNameNeeded, "the login names no role, and the mount has more than %d", maxRoles)
+		return nil, false
+	}
+	return roles, true
+}
+
+// verdict is the result of comparing a certificate with some roles.
 type verdict struct {
-	role    *authstate.ExternalRole // the one that admits it, else the first that trusts it, else nil
-	chain   []*x509.Certificate     // by which the role trusts it
-	results []result
+	role   *authstate.ExternalRole // the one that accepts it, else the first that trusts it, else nil
+	chain  []*x509.Certificate     // by which the role trusts it
+	checks []external.Check
 }
 
-// judge finds the role that admits a client. As in Vault, those that pin its certificate come first, and
-// the order of names decides among the rest.
-func (s *Service) judge(c *node.Call, config *authstate.ExternalConfig, roles []*authstate.ExternalRole, presented []*x509.Certificate) verdict {
-	now := c.OutsideNow()
-	general := checkLeaf(presented, now)
-	if firstFailure(general) != nil {
-		return verdict{results: general}
+// judge finds the first role that trusts the certificate, isn't closed, and has no constraint that the certificate
+// fails. No role accepts a chain that a CRL lists (invariant 11: anything that was revoked stays that way).
+func (s *Service) judge(
+	config *authstate.ExternalConfig, roles []*authstate.ExternalRole, presented []*x509.Certificate, now time.Time,
+) verdict {
+	leafChecks := checkLeaf(presented, now)
+	if external.FirstFailure(leafChecks) != nil {
+		return verdict{checks: leafChecks}
 	}
-	found, revoked := s.findPaths(presented, roles, now), s.revocationsOf(config)
+
+	found := s.findPaths(presented, roles, now)
+	revoked := s.revocationsOf(config)
+
 	var nearest verdict
-	for _, pinning := range []bool{true, false} {
-		for _, role := range roles {
-			trusted := s.anchorsOf(role)
-			if pinning != (trusted.pinned != nil) {
-				continue
+	for _, role := range s.pinningFirst(roles) {
+		trusted := s.anchorsOf(role)
+		for _, chain := range found.to(trusted) {
+			trustChecks := []external.Check{
+				external.Passed("certificate"),
+				resultOf("crls", trusted.checkRevoked(chain, revoked, now)),
 			}
-			for _, chain := range found.to(trusted) {
-				trust := []result{{rule: "certificate"}, {"crls", trusted.checkRevoked(chain, revoked, now)}}
-				v := verdict{role, chain, slices.Concat(general, trust, checkConstraints(role.Cert, found.leaf))}
-				if firstFailure(v.results) == nil && !role.Closed {
-					return v
-				}
-				if nearest.role == nil {
-					nearest = v
-				}
+			checks := slices.Concat(leafChecks, trustChecks, checkConstraints(role.Cert, found.leaf))
+
+			v := verdict{role: role, chain: chain, checks: checks}
+			if external.FirstFailure(checks) == nil && !role.Closed {
+				return v
+			}
+			if nearest.role == nil {
+				nearest = v
 			}
 		}
 	}
-	if nearest.role != nil {
-		return nearest
+
+	if nearest.role == nil {
+		return verdict{checks: append(leafChecks, resultOf("certificate", found.whyNot()))}
 	}
-	return verdict{results: append(general, result{"certificate", found.whyNot()})}
+	return nearest
+}
+
+// pinningFirst returns the roles in the order in which a login tries them. As in Vault, those that pin a certificate
+// come first, and each group stays in the order of its names.
+func (s *Service) pinningFirst(roles []*authstate.ExternalRole) []*authstate.ExternalRole {
+	var pinning, others []*authstate.ExternalRole
+	for _, role := range roles {
+		if s.anchorsOf(role).pinned != nil {
+			pinning = append(pinning, role)
+		} else {
+			others = append(others, role)
+		}
+	}
+	return append(pinning, others...)
 }
 
 // metadata returns the metadata of a token: Vault's, and spiffe_id.
@@ -180,41 +195,4 @@ func metadata(role *authstate.ExternalRole, cert *x509.Certificate) map[string]s
 		}
 	}
 	return meta
-}
-
-// CheckRenewal implements auth.Renewer. The call must come with the certificate of the login, unless the
-// mount has disable_binding. In both cases that certificate must still be able to log in to the role.
-func (s *Service) CheckRenewal(_ context.Context, c *node.Call, m *mounts.Mount, t *authstate.Token) error {
-	config, role := c.View.ExternalConfig(m), c.View.ExternalRole(m.RoleName(t.Meta[authstate.LoginRole]))
-	chain, err := x509.ParseCertificates(t.Proof.Reveal())
-	if err != nil || len(chain) == 0 {
-		return errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because its login certificate wasn't "+
-			"stored; log in again")
-	}
-	if !settingsOf(config).NoBinding {
-		if len(c.Certificates) == 0 {
-			return errs.Errorf(errs.TokenNotRenewable, "client certificate must be supplied: to renew this token, "+
-				"present the certificate that you logged in with, unless %sconfig has disable_binding", m.Path)
-		}
-		if !chain[0].Equal(c.Certificates[0]) {
-			return errs.Errorf(errs.TokenNotRenewable, "client identity during renewal not matching client identity used during login; log in with the new certificate")
-		}
-		chain = c.Certificates
-	}
-
-	release, err := c.CPU().Acquire()
-	if err != nil {
-		return err
-	}
-	defer release()
-
-	failed := firstFailure(s.judge(c, config, []*authstate.ExternalRole{role}, chain).results)
-	if failed == nil && role.Closed {
-		failed = &result{rule: "closed"}
-	}
-	if failed != nil {
-		return errs.Errorf(errs.TokenNotRenewable, "the certificate that you logged in with is no longer accepted: "+
-			"it fails the rule %q", failed.rule)
-	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
@@ -91,66 +92,103 @@ func signersAmong(cas []*x509.Certificate) [][]int {
 	return signers
 }
 
-// checkRevoked returns an error if a certificate of the chain is revoked, or one of the role's CAs above it.
-// A CA that was reissued or cross-signed has several paths to a root. It stays trusted while one of them
-// has no revoked or expired certificate.
+// checkRevoked returns an error if a certificate of the chain is revoked, or one of the role's CAs above it
+// (invariant 11: anything that was revoked stays that way). A CA that was reissued or cross-signed has several paths
+// to a root. It stays trusted while one of them has no revoked or expired certificate.
 func (t anchors) checkRevoked(chain []*x509.Certificate, revoked revocations, now time.Time) error {
-	if err := revoked.check(chain); err != nil || t.pinned != nil || len(revoked.listed) == 0 {
+	if err := revoked.check(chain); err != nil {
 		return err
 	}
-	end := slices.IndexFunc(t.cas, chain[len(chain)-1].Equal)
-	above, _ := t.climb(end, func(*x509.Certificate) bool { return true })
-	err := revoked.check(above)
-	if err == nil {
+	chainHasAllCAs := t.pinned != nil
+	if chainHasAllCAs || len(revoked.listed) == 0 {
 		return nil
 	}
+
+	anchor := slices.IndexFunc(t.cas, chain[len(chain)-1].Equal)
+	above, _ := t.climb(anchor, func(*x509.Certificate) bool { return true })
+	revokedAbove := revoked.check(above)
+	if revokedAbove == nil {
+		return nil
+	}
+
 	sound := func(ca *x509.Certificate) bool {
 		return !now.After(ca.NotAfter) && revoked.check([]*x509.Certificate{ca}) == nil
 	}
-	if _, top := t.climb(end, sound); top {
+	if _, hasSoundPath := t.climb(anchor, sound); hasSoundPath {
 		return nil
 	}
-	return err
+	return revokedAbove
 }
 
 // climb follows the signers of t.cas[from] upward, through the CAs that pass. It returns those that it
 // reached, and whether one of them has no signer in the role.
 func (t anchors) climb(from int, passes func(*x509.Certificate) bool) (reached []*x509.Certificate, top bool) {
 	for queue := []int{from}; len(queue) != 0; queue = queue[1:] {
-		if i := queue[0]; !slices.Contains(reached, t.cas[i]) && passes(t.cas[i]) {
-			reached, top = append(reached, t.cas[i]), top || len(t.signers[i]) == 0
-			queue = append(queue, t.signers[i]...)
+		ca := t.cas[queue[0]]
+		if slices.Contains(reached, ca) || !passes(ca) {
+			continue
 		}
+
+		signers := t.signers[queue[0]]
+		if len(signers) == 0 {
+			top = true
+		}
+		reached = append(reached, ca)
+		queue = append(queue, signers...)
 	}
 	return reached, top
 }
 
 // forClients reports whether the extended key usage of cert, if it has one, allows client authentication.
 func forClients(cert *x509.Certificate) bool {
-	return len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) == 0 ||
-		slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageClientAuth) || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
+	unrestricted := len(cert.ExtKeyUsage) == 0 && len(cert.UnknownExtKeyUsage) == 0
+	return unrestricted ||
+		slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageClientAuth) ||
+		slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 // checkLeaf returns the results of the rules that depend on no role. presented is not empty.
-func checkLeaf(presented []*x509.Certificate, now time.Time) []result {
-	leaf, size := presented[0], 0
+func checkLeaf(presented []*x509.Certificate, now time.Time) []external.Check {
+	if err := checkLimits(presented); err != nil {
+		return []external.Check{resultOf("limits", err)}
+	}
+
+	return []external.Check{
+		resultOf("validity", checkValidity(presented[0], now)),
+		resultOf("key_usage", checkKeyUsage(presented[0])),
+	}
+}
+
+// checkLimits rejects a chain that would be too expensive to verify.
+func checkLimits(presented []*x509.Certificate) error {
+	size := 0
 	for _, cert := range presented {
 		if key, ok := cert.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > maxRSABits {
-			return []result{{"limits", fmt.Errorf("the chain has an RSA key of more than %d bits", maxRSABits)}}
+			return fmt.Errorf("the chain has an RSA key of more than %d bits", maxRSABits)
 		}
 		size += len(cert.Raw)
 	}
+
 	if len(presented) > maxChain || size > maxChainBytes {
-		return []result{{"limits", fmt.Errorf("the chain has %d certificates and %d bytes, and the limits are %d and %d", len(presented), size, maxChain, maxChainBytes)}}
+		return fmt.Errorf("the chain has %d certificates and %d bytes, and the limits are %d and %d",
+			len(presented), size, maxChain, maxChainBytes)
 	}
-	validity, usage := result{rule: "validity"}, result{rule: "key_usage"}
+	return nil
+}
+
+func checkValidity(leaf *x509.Certificate, now time.Time) error {
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
-		validity.err = fmt.Errorf("the certificate is valid from %s to %s", leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+		return fmt.Errorf("the certificate is valid from %s to %s",
+			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
 	}
+	return nil
+}
+
+func checkKeyUsage(leaf *x509.Certificate) error {
 	if !forClients(leaf) {
-		usage.err = errors.New("the certificate's extended key usage lacks clientAuth")
+		return errors.New("the certificate's extended key usage lacks clientAuth")
 	}
-	return []result{validity, usage}
+	return nil
 }
 
 // paths are the verified chains from a client's certificate to the CAs of some roles.
