@@ -197,15 +197,9 @@ func optionalTime(nanos int64) *time.Time {
 // ListApplications returns the names of the applications in sorted order, or errs.NotFound if there
 // are none. The caller needs the list capability.
 func (s *Service) ListApplications(c *node.Call) ([]string, error) {
-	var names []string
-	err := s.node.Read(c, listApplicationsOperation(), func(*gate.Admission) error {
-		c.NoteMissing() // the creation of an application does not wait for all nodes
-		if names = c.View.ApplicationNames(); len(names) == 0 {
-			return errs.NotFound
-		}
-		return nil
+	return s.ListNames(c, listApplicationsOperation(), func(*gate.Admission) ([]string, error) {
+		return c.View.ApplicationNames(), nil
 	})
-	return names, err
 }
 
 // DeleteApplication removes an application, if it exists. It also revokes the application's tokens,

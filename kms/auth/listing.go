@@ -1,9 +1,31 @@
 package auth
 
 import (
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 )
+
+// ListNames runs an operation that lists roles or applications. names runs after the policy check, and returns them in
+// sorted order. Errors: errs.NotFound if there are none, and that of names.
+func (s *Service) ListNames(
+	c *node.Call, op node.Operation, names func(*gate.Admission) ([]string, error),
+) (list []string, err error) {
+	err = s.node.Read(c, op, func(a *gate.Admission) (err error) {
+		list, err = names(a)
+		if err != nil {
+			return err
+		}
+
+		c.NoteMissing() // a write that creates one of them does not wait for all nodes
+		if len(list) == 0 {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return list, err
+}
 
 func listApplicationsOperation() node.Operation {
 	return node.Operation{Name: "identity/applications/list", Need: policy.List}

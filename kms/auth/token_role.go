@@ -233,15 +233,8 @@ func describeTokenRole(r *authstate.TokenRole) wire.TokenRoleData {
 // ListTokenRoles returns the names of the roles in sorted order, or errs.NotFound if there are
 // none. The caller needs the list capability.
 func (s *Service) ListTokenRoles(c *node.Call) ([]string, error) {
-	var names []string
-	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/list", Need: policy.List}, func(*gate.Admission) error {
-		c.NoteMissing() // the creation of a role does not wait for all nodes
-		if names = c.View.TokenRoleNames(); len(names) == 0 {
-			return errs.NotFound
-		}
-		return nil
-	})
-	return names, err
+	op := node.Operation{Name: "auth/token/roles/list", Need: policy.List}
+	return s.ListNames(c, op, func(*gate.Admission) ([]string, error) { return c.View.TokenRoleNames(), nil })
 }
 
 // DeleteTokenRole removes a role, if it exists. Tokens created with it remain valid until they

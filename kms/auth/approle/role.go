@@ -52,19 +52,14 @@ func (s *Service) readRole(c *node.Call, name string) (authstate.AppRole, error)
 // ListRoles returns the names of the roles in sorted order, or errs.NotFound if there are none.
 // The caller needs the list capability.
 func (s *Service) ListRoles(c *node.Call) ([]string, error) {
-	var names []string
-	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/list", Need: policy.List}, func(*gate.Admission) error {
+	op := node.Operation{Name: "auth/approle/role/list", Need: policy.List}
+	return s.auth.ListNames(c, op, func(*gate.Admission) ([]string, error) {
 		m, err := s.mount(c)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		c.NoteMissing() // the creation of a role does not wait for all nodes
-		if names = c.View.AppRoleNames(m); len(names) == 0 {
-			return errs.NotFound
-		}
-		return nil
+		return c.View.AppRoleNames(m), nil
 	})
-	return names, err
 }
 
 // DeleteRole removes a role and its secret ids. A missing role is not an error. Tokens issued

@@ -44,23 +44,20 @@ func (x *Method) ReadRole(c *node.Call, name string) (role *authstate.ExternalRo
 
 // ListRoles returns the names of the roles in sorted order, or errs.NotFound if there are none. The
 // caller needs the list capability.
-func (x *Method) ListRoles(c *node.Call) (names []string, err error) {
-	err = x.node.Read(c, x.operation("role/list", policy.List), func(a *gate.Admission) error {
+func (x *Method) ListRoles(c *node.Call) ([]string, error) {
+	op := x.operation("role/list", policy.List)
+	return x.auth.ListNames(c, op, func(a *gate.Admission) (names []string, _ error) {
 		m, err := x.Mount(c, x.roles)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		a.Note("mount", m.Name())
-		c.NoteMissing() // the creation of a role does not wait for all nodes
+
 		for _, r := range c.View.ExternalRoles(m) {
 			names = append(names, r.ShortName())
 		}
-		if len(names) == 0 {
-			return errs.NotFound
-		}
-		return nil
+		return names, nil
 	})
-	return names, err
 }
 
 // WriteRole creates or updates a role, and reopens one that a restore closed. It applies the token
