@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/signet-kms/signet/client/redact"
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -27,10 +28,10 @@ type login struct {
 // errs.ApplicationBlocked for valid credentials of a blocked application.
 func authenticate(c *node.Call, roleID, secretID string) (*credentials, error) {
 	found, err := verify(c, nil, roleID, secretID)
-	if err == nil && found.role.Application != "" {
-		err = access.CheckApplication(c.View, found.role.Application)
+	if err != nil {
+		return nil, err
 	}
-	return found, err
+	return found, auth.CheckApplication(c.View, found.role.Application)
 }
 
 // SpendUse implements node.Login. It consumes one use of the secret id, if its uses are limited.
@@ -39,16 +40,19 @@ func (l *login) SpendUse(c *node.Call) error {
 	if err != nil {
 		return err
 	}
-	if found.secret != nil && found.secret.Uses != 0 {
-		cmd := &authstate.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
-		ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
-		defer cancel()
-		if err := l.service.auth.Spend(ctx, c, found.login(c), "auth/approle/use", cmd); err != nil {
-			return err
-		}
-		if c.View.SecretID(found.role.Name, found.hash()) == nil {
-			l.removed = found.secret
-		}
+	if !found.hasUseLimit() {
+		return nil
+	}
+
+	cmd := &authstate.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
+	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
+	defer cancel()
+	if err := l.service.auth.Spend(ctx, c, found.login(c), "auth/approle/use", cmd); err != nil {
+		return err
+	}
+
+	if c.View.SecretID(found.role.Name, found.hash()) == nil {
+		l.removed = found.secret
 	}
 	return nil
 }
@@ -59,48 +63,61 @@ func (l *login) SpendUse(c *node.Call) error {
 func (l *login) CallerIn(v *replica.View, c *node.Call) (*authstate.Token, policy.Caller, error) {
 	at := *c
 	at.View = v
-	if secret := l.removed; secret != nil {
-		role := v.AppRoleByID(l.roleID)
-		if role == nil || role.Name != secret.Role || role.Application != c.Caller.Application || violatedLimit(&at, role, secret) != "" {
-			return nil, policy.Caller{}, errs.InvalidCredentials
-		}
-		if role.Application != "" {
-			if err := access.CheckApplication(v, role.Application); err != nil {
-				return nil, policy.Caller{}, err
-			}
-		}
-		return loginCaller(&at, &credentials{role, secret})
-	}
-	found, err := authenticate(&at, l.roleID, l.secret.Reveal())
+
+	found, err := l.reauthenticate(&at)
 	if err != nil {
 		return nil, policy.Caller{}, err
 	}
 	return loginCaller(&at, found)
 }
 
+// reauthenticate checks the credentials again in c.View (invariant 7: access is checked again at the end of a request).
+// If this request consumed the secret ID's last use, its record is gone, so the kept copy stands in for it.
+func (l *login) reauthenticate(c *node.Call) (*credentials, error) {
+	if l.removed == nil {
+		return authenticate(c, l.roleID, l.secret.Reveal())
+	}
+
+	role := c.View.AppRoleByID(l.roleID)
+	sameRole := role != nil && role.Name == l.removed.Role && role.Application == c.Caller.Application
+	if !sameRole || violatedLimit(role, l.removed, c.Remote, c.Now()) != "" {
+		return nil, errs.InvalidCredentials
+	}
+	return &credentials{role: role, secret: l.removed}, auth.CheckApplication(c.View, role.Application)
+}
+
 // loginCaller returns the caller for verified AppRole credentials, along with a placeholder token.
 // The placeholder is never stored and cannot create child tokens: see node.Call.UseConsumed.
 // Error: errs.InvalidCredentials.
 func loginCaller(c *node.Call, found *credentials) (*authstate.Token, policy.Caller, error) {
-	role := found.role
-	// No token is issued here, so apply the CIDRs that a login would bind its token to directly to
-	// this request's address.
-	bound, accessor, expire := role.TokenCIDRs, "approle:"+c.View.Mounts().RoleLabel(role.Name), int64(0)
-	if found.secret != nil {
-		accessor, expire = found.secret.Accessor, found.secret.Expire
-		if len(found.secret.TokenCIDRs) != 0 {
-			bound = found.secret.TokenCIDRs
-		}
-	}
-	if len(bound) != 0 && !access.AddressIn(bound, c.Remote) {
+	// No token is issued here, so the addresses that a login would bind its token to apply to this request.
+	if !auth.AddressAllowed(found.tokenCIDRs(), c.Remote) {
 		return nil, policy.Caller{}, errs.InvalidCredentials
 	}
-	policies := role.LoginPolicies(c.View.Application(role.Application))
-	caller := policy.Caller{
-		Accessor: accessor, DisplayName: "approle", Application: role.Application, Policies: policies, Remote: c.Remote,
-		ACL: access.PoliciesACL(c.View, policies), Role: c.View.Mounts().RoleLabel(role.Name),
+
+	role := found.role
+	label := c.View.Mounts().RoleLabel(role.Name)
+	t := &authstate.Token{
+		Accessor:    "approle:" + label,
+		DisplayName: "approle",
+		Policies:    role.LoginPolicies(c.View.Application(role.Application)),
+		Application: role.Application,
 	}
-	return &authstate.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
+	if found.secret != nil {
+		t.Accessor = found.secret.Accessor
+		t.Expire = found.secret.Expire
+	}
+
+	caller := policy.Caller{
+		Accessor:    t.Accessor,
+		DisplayName: t.DisplayName,
+		Application: t.Application,
+		Policies:    t.Policies,
+		Remote:      c.Remote,
+		ACL:         access.PoliciesACL(c.View, t.Policies),
+		Role:        label,
+	}
+	return t, caller, nil
 }
 
 // IdentifyApplication implements HTTP Basic authentication (RFC 6749, section 2.3.1). It checks

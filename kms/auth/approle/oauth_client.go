@@ -34,22 +34,13 @@ func (s *Service) IdentifyClient(c *node.Call, issuer, id, secret string, use Cl
 	if err := s.auth.CheckSpace(); err != nil {
 		return err
 	}
-	l := &clientLogin{issuer: issuer, use: use}
-	client, roleID := c.View.Grants.Client(issuer, id), id
-	if client != nil {
-		l.name, roleID = id, ""
-		if role := c.View.AppRole(client.AppRole); role != nil {
-			roleID = role.RoleID
-		}
-	}
-	if client == nil || !client.Public() || secret != "" {
-		l.secret = &login{service: s, roleID: roleID, secret: credential.SecretIDFrom(secret)}
-	}
+
+	l := s.newClientLogin(c.View, issuer, id, secret, use)
 	t, caller, err := l.identify(c)
 	if s.node.NeedsLatest(c, err) {
 		return errs.Stale(err)
 	}
-	if i := c.View.Issuer(issuer); i != nil && i.Outbound && i.Deleted == 0 && errors.Is(err, errs.InvalidCredentials) {
+	if errors.Is(err, errs.InvalidCredentials) && isOutbound(c.View, issuer) {
 		return errs.OutboundIssuer(errs.NotFound, issuer)
 	}
 	if err == nil && !caller.Public {
@@ -58,10 +49,39 @@ func (s *Service) IdentifyClient(c *node.Call, issuer, id, secret string, use Cl
 	if err != nil {
 		return err
 	}
+
 	counted := c.RateChecked || !caller.Public
 	c.SetLogin(l, t, caller)
 	c.RateChecked = counted // anybody can give a public client's name, which must not use up its quota
 	return nil
+}
+
+// isOutbound reports whether the issuer signs only for a third-party API, and so has no clients.
+func isOutbound(v *replica.View, issuer string) bool {
+	i := v.Issuer(issuer)
+	return i != nil && i.Outbound && i.Deleted == 0
+}
+
+// newClientLogin decides which credentials a request has to prove. Only a public client that sends no secret is spared
+// the check of a secret ID.
+func (s *Service) newClientLogin(v *replica.View, issuer, id, secret string, use ClientUse) *clientLogin {
+	l := &clientLogin{issuer: issuer, use: use}
+	roleID := id
+
+	if client := v.Grants.Client(issuer, id); client != nil {
+		l.name = id
+		if client.Public() && secret == "" {
+			return l
+		}
+
+		roleID = "" // a client without a role fails like an unknown role ID
+		if role := v.AppRole(client.AppRole); role != nil {
+			roleID = role.RoleID
+		}
+	}
+
+	l.secret = &login{service: s, roleID: roleID, secret: credential.SecretIDFrom(secret)}
+	return l
 }
 
 // clientLogin is the node.Login of a caller below /issuers/NAME/.
@@ -75,44 +95,63 @@ type clientLogin struct {
 
 // identify checks the credentials for the first time, and notes the cause of a failure for the audit
 // log.
-func (l *clientLogin) identify(c *node.Call) (t *authstate.Token, caller policy.Caller, err error) {
+func (l *clientLogin) identify(c *node.Call) (*authstate.Token, policy.Caller, error) {
 	if l.secret == nil {
-		if t, caller, err = l.CallerIn(c.View, c); err != nil {
-			c.RefusalFields, c.RefusedApplication = map[string]string{"cause": "client"}, l.name
+		t, caller, err := l.publicCaller(c.View, c)
+		if err != nil {
+			c.RefusalFields = map[string]string{"cause": "client"}
+			c.RefusedApplication = l.name
 		}
 		return t, caller, err
 	}
+
 	found, err := authenticate(c, l.secret.roleID, l.secret.secret.Reveal())
 	if err != nil {
-		return nil, caller, err
+		return nil, policy.Caller{}, err
 	}
-	if t, caller, err = loginCaller(c, found); err != nil {
+
+	t, caller, err := loginCaller(c, found)
+	if err != nil {
 		c.RefusalFields["cause"] = "address"
-	} else if err = l.admit(c.View, c.Path, &caller); err != nil {
-		c.RefusalFields["cause"] = "client"
+		return nil, policy.Caller{}, err
 	}
-	return t, caller, err
+	if err := l.admit(c.View, c.Path, &caller); err != nil {
+		c.RefusalFields["cause"] = "client"
+		return nil, policy.Caller{}, err
+	}
+	return t, caller, nil
 }
 
 // CallerIn implements node.Login. Errors: errs.InvalidCredentials, errs.ApplicationBlocked.
 func (l *clientLogin) CallerIn(v *replica.View, c *node.Call) (*authstate.Token, policy.Caller, error) {
-	if l.secret != nil {
-		t, caller, err := l.secret.CallerIn(v, c)
-		if err == nil {
-			err = l.admit(v, c.Path, &caller)
-		}
-		return t, caller, err
+	if l.secret == nil {
+		return l.publicCaller(v, c)
 	}
-	if client := l.client(v, l.name); client == nil || !client.Public() || l.use == UseIntrospect {
+
+	t, caller, err := l.secret.CallerIn(v, c)
+	if err == nil {
+		err = l.admit(v, c.Path, &caller)
+	}
+	return t, caller, err
+}
+
+// publicCaller returns the caller for a client that gave only its name. Anybody can give that name, so the caller gets
+// this endpoint and none of its application's grants (invariant 2: nothing happens without a policy check).
+func (l *clientLogin) publicCaller(v *replica.View, c *node.Call) (*authstate.Token, policy.Caller, error) {
+	client := l.client(v, l.name)
+	isPublic := client != nil && client.Public()
+	if !isPublic || l.use == UseIntrospect {
 		return nil, policy.Caller{}, errs.InvalidCredentials
 	}
 	if err := access.CheckApplication(v, l.name); err != nil {
 		return nil, policy.Caller{}, errs.InvalidCredentials // the reason for a block is not public
 	}
-	caller := policy.Caller{DisplayName: PublicClient, Application: l.name, Remote: c.Remote, Endpoint: c.Path, Public: true}
-	// Anybody can give the name, so the application's policies can deny the endpoint but grant nothing.
-	if app := v.Application(l.name); app != nil && access.PoliciesACL(v, app.Policies).Capabilities(c.Path)&policy.Deny != 0 {
-		caller.Endpoint = ""
+
+	caller := policy.Caller{DisplayName: PublicClient, Application: l.name, Remote: c.Remote, Public: true}
+	acl := access.PoliciesACL(v, v.Application(l.name).Policies)
+	denied := acl.Capabilities(c.Path)&policy.Deny != 0
+	if !denied {
+		caller.Endpoint = c.Path
 	}
 	return &authstate.Token{DisplayName: PublicClient, Application: l.name}, caller, nil
 }
@@ -120,19 +159,37 @@ func (l *clientLogin) CallerIn(v *replica.View, c *node.Call) (*authstate.Token,
 // PublicClient is the display name of a client without a secret in audit records.
 const PublicClient = "public client"
 
-// admit gives a caller with valid AppRole credentials the rights of a client, if they are a client's.
-// The role is checked at each request, because it may have changed since the client was written.
+// admit decides what a caller with valid AppRole credentials may do at the endpoint (invariant 2: nothing happens
+// without a policy check). A client needs no policy, except to introspect. Any other role always needs one, and can
+// neither get tokens nor use a client's name.
 func (l *clientLogin) admit(v *replica.View, path string, caller *policy.Caller) error {
-	role := v.AppRoleByID(l.secret.roleID)
-	client := l.client(v, caller.Application)
-	isClient := client != nil && role != nil && client.AppRole == role.Name && !role.NoSecretID && (l.name == "" || l.name == client.Name)
-	switch {
-	case isClient && l.use != UseIntrospect:
-		caller.Endpoint = path
-	case !isClient && (l.name != "" || l.use == UseToken):
+	if l.isClient(v, caller.Application) {
+		if l.use != UseIntrospect {
+			caller.Endpoint = path
+		}
+		return nil
+	}
+
+	claimsToBeClient := l.name != ""
+	if claimsToBeClient || l.use == UseToken {
 		return errs.InvalidCredentials
 	}
 	return nil
+}
+
+// isClient reports whether the verified credentials are the secret of the application's client. It checks the role at
+// each request, because the role may have changed since the client was written.
+func (l *clientLogin) isClient(v *replica.View, application string) bool {
+	role := v.AppRoleByID(l.secret.roleID)
+	client := l.client(v, application)
+	if role == nil || client == nil {
+		return false
+	}
+
+	isClientsRole := client.AppRole == role.Name
+	provedSecret := !role.NoSecretID
+	namesOtherClient := l.name != "" && l.name != client.Name
+	return isClientsRole && provedSecret && !namesOtherClient
 }
 
 // client returns a client of the issuer, or nil if either is missing or deleted.
