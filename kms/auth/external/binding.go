@@ -23,8 +23,9 @@ type Binding struct {
 // Bindings lists the conditions of a role's rule. A credential must meet all of them.
 type Bindings func(*authstate.ExternalRole) []Binding
 
-// Declared returns a binding for each list or string of Request whose widens tag says that clearing it widens access.
-// data points to the role's response data, which has the values. The embedded token settings are left out.
+// Declared returns a role's conditions, so that a method doesn't have to list them again. They are the lists and strings
+// of Request whose widens tag has "unset=", which means that clearing the field widens access. data points to the
+// role's response data, which supplies the values. The embedded token settings are left out.
 func Declared[Request any](data any, glob bool) (all []Binding) {
 	values := field.ByName(data)
 	for _, f := range settings.For[Request]() {
@@ -41,15 +42,20 @@ func Declared[Request any](data any, glob bool) (all []Binding) {
 	return all
 }
 
-// beyond returns the index of a value of b that may admit what old does not, or -1. A glob that matches
-// the text of another matches all that the other does.
+// beyond returns the index of a value of b that may admit what old does not, or -1.
 func (b Binding) beyond(old Binding) int {
-	return slices.IndexFunc(b.Values, func(value string) bool {
-		if old.Glob {
-			return !auth.AnyGlob(old.Values, value)
-		}
-		return b.Glob && strings.Contains(value, "*") || !slices.Contains(old.Values, value)
-	})
+	return slices.IndexFunc(b.Values, func(value string) bool { return !old.covers(value, b.Glob) })
+}
+
+// covers reports whether b certainly admits everything that value does. A glob that matches the text of another glob
+// matches all that the other does.
+func (b Binding) covers(value string, isGlob bool) bool {
+	if b.Glob {
+		return auth.AnyGlob(b.Values, value)
+	}
+
+	matchesMany := isGlob && strings.Contains(value, "*")
+	return !matchesMany && slices.Contains(b.Values, value)
 }
 
 // widening returns a warning if next may admit somebody whom old refuses. It quotes no value of old, which

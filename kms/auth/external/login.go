@@ -79,13 +79,19 @@ func (a *Attempt) login(id *Identity) *auth.Login {
 			}
 			return cmd
 		},
-		Unchanged: func(latest *state.State) error {
-			if latest.ExternalRole(role.Name) != role || latest.ExternalConfig(a.Mount) != a.Config {
-				return errs.ChangedMeanwhile("role", role.ShortName())
-			}
-			return nil
-		},
+		Unchanged: a.confirmUnchanged,
 	}
+}
+
+// confirmUnchanged checks that the role and the mount's settings are still those under which the credential was
+// verified (invariant 7: access is checked again at the end of a request).
+func (a *Attempt) confirmUnchanged(latest *state.State) error {
+	sameRole := latest.ExternalRole(a.Role.Name) == a.Role
+	sameConfig := latest.ExternalConfig(a.Mount) == a.Config
+	if !sameRole || !sameConfig {
+		return errs.ChangedMeanwhile("role", a.Role.ShortName())
+	}
+	return nil
 }
 
 // Explain reports what a login with the credential of verify would do, and issues nothing. The caller
@@ -98,29 +104,45 @@ func (x *Method) Explain(c *node.Call, verify Verify) (out *wire.LoginExplanatio
 			return err
 		}
 		admission.Note("mount", m.Name())
+
 		a := &Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m), Explain: true}
 		id := a.run(verify)
 		if a.aborted != nil {
 			return a.aborted
 		}
-		out = &wire.LoginExplanation{}
-		if r := a.Role; r != nil {
-			out.Role = r.ShortName()
-			noteRole(admission, m, out.Role)
-			if !x.MayReadRole(c, m, r) {
-				return errs.Errorf(errs.PermissionDenied, "permission denied: an explanation shows the role's rules, so it needs read on %s%s/ROLE", m.Path, x.roles)
-			}
-			if r.Application != "" && access.CheckApplication(c.View, r.Application) != nil {
-				a.Fail("application", errs.ApplicationBlocked, "the application %q is blocked", r.Application)
+
+		if a.Role != nil {
+			noteRole(admission, m, a.Role.ShortName())
+			if !x.MayReadRole(c, m, a.Role) {
+				return errs.Errorf(errs.PermissionDenied, "permission denied: an explanation shows the role's rules, "+
+					"so it needs read on %s%s/ROLE", m.Path, x.roles)
 			}
 		}
-		if out.Checks, out.Accepted = a.checks, !a.Failed(); out.Accepted {
-			policies := a.Role.LoginPolicies(c.View.Application(a.Role.Application))
-			out.DisplayName, out.Policies, out.Metadata = displayName(m, id), policies, id.Meta
-		}
+
+		out = a.explanation(id)
 		return nil
 	})
 	return out, err
+}
+
+// explanation describes a finished attempt. It adds the check of the application, which package auth makes for a login.
+func (a *Attempt) explanation(id *Identity) *wire.LoginExplanation {
+	out := &wire.LoginExplanation{}
+	if r := a.Role; r != nil {
+		out.Role = r.ShortName()
+		if auth.CheckApplication(a.Call.View, r.Application) != nil {
+			a.Fail("application", errs.ApplicationBlocked, "the application %q is blocked", r.Application)
+		}
+	}
+
+	out.Checks = a.checks
+	out.Accepted = !a.Failed()
+	if out.Accepted {
+		out.DisplayName = displayName(a.Mount, id)
+		out.Policies = a.Role.LoginPolicies(a.Call.View.Application(a.Role.Application))
+		out.Metadata = id.Meta
+	}
+	return out
 }
 
 // MayReadRole reports whether the caller may see a role's rules.

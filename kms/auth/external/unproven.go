@@ -11,8 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
-// Before release 0.6.0, the methods jwt and oidc kept no proof with a token, so a renewal cannot tell whether
-// such an unproven token is still admitted. A write that may shut out any of them ends the renewals of all.
+// An unproven token is one that the jwt or oidc method issued before release 0.6.0. It doesn't keep the claims of its
+// login, so a renewal can't compare them with the role. Instead, a write that might reject any of these logins makes
+// all unproven tokens of the role or the mount non-renewable.
 
 // endsUnproven is called for a write that narrows a role, or the whole mount m if role is "". It reports
 // whether the write must end the renewals of unproven tokens, and tells the operator.
@@ -36,10 +37,22 @@ func narrowsTrust(old, next *authstate.JWTConfig) bool {
 	if old == nil || next == nil {
 		return false
 	}
-	lost := func(was, is []string) bool {
-		return slices.ContainsFunc(was, func(item string) bool { return !slices.Contains(is, item) })
+
+	otherIssuer := old.IssuerName() != next.IssuerName()
+	lostKeys := lostAny(old.KeySources(), next.KeySources())
+	otherClient := old.ClientID != "" && old.ClientID != next.ClientID
+	return otherIssuer || lostKeys || otherClient || narrowsAlgs(old.Algs, next.Algs)
+}
+
+// narrowsAlgs reports whether next rejects an algorithm that old allows. An empty list allows all.
+func narrowsAlgs(old, next []string) bool {
+	if len(next) == 0 {
+		return false
 	}
-	return old.IssuerName() != next.IssuerName() || lost(old.KeySources(), next.KeySources()) ||
-		old.ClientID != "" && old.ClientID != next.ClientID ||
-		len(next.Algs) != 0 && (len(old.Algs) == 0 || lost(old.Algs, next.Algs))
+	return len(old) == 0 || lostAny(old, next)
+}
+
+// lostAny reports whether an item of old is missing from next.
+func lostAny(old, next []string) bool {
+	return slices.ContainsFunc(old, func(item string) bool { return !slices.Contains(next, item) })
 }
