@@ -59,14 +59,7 @@ type Login struct {
 // application are tightened meanwhile, the error is marked by errs.Stale. Other errors: errs.NoMount,
 // errs.AuditUnavailable, errs.RateLimited and write errors.
 func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path string, verify func(*mounts.Mount) (*Login, error)) (credential.Token, TokenInfo, error) {
-	var l *Login
-	m, err := s.Mount(c, method, path)
-	if err = cmp.Or(s.CheckSpace(), err); err == nil {
-		l, err = verify(m)
-	}
-	if err == nil && l.Role.Application != "" {
-		err = access.CheckApplication(c.View, l.Role.Application)
-	}
+	m, l, err := s.verifyLogin(c, method, path, verify)
 	if s.node.NeedsLatest(c, err) {
 		return credential.Token{}, TokenInfo{}, errs.Stale(err)
 	}
@@ -78,20 +71,8 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 		s.node.Reject(c.Origin, c, err)
 		return credential.Token{}, TokenInfo{}, err
 	}
-	token := credential.NewToken(c.View.Cluster.TokenKey)
-	record := loginToken(c, m, l, token)
-	c.Warn(missingPolicies(c, record.Policies)...)
-	rec := l.record(c, "auth/"+m.Type+"/login")
-	if m.IsExternal() {
-		rec.DisplayName, rec.Fields = record.DisplayName, gate.WithIdentity(rec.Fields, record.Meta)
-	}
-	issued := &record
-	if l.Role.YieldsBatch(m) {
-		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)
-	} else {
-		rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
-		err = s.commit(ctx, c, l, rec, l.Command(record, false))
-	}
+
+	token, issued, err := s.issueLoginToken(ctx, c, m, l)
 	if translate.IsConflict(err) {
 		err = errs.Stale(err)
 	}
@@ -99,6 +80,46 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 		return credential.Token{}, TokenInfo{}, err
 	}
 	return token, infoOf(issued, c.Now()), nil
+}
+
+// verifyLogin decides whether a login is allowed. The credentials take the place of a policy check (invariant 2:
+// nothing happens without a policy check), and come before the application, so that only their holder learns of a block.
+func (s *Service) verifyLogin(
+	c *node.Call, method Method, path string, verify func(*mounts.Mount) (*Login, error),
+) (*mounts.Mount, *Login, error) {
+	m, noMount := s.Mount(c, method, path)
+	if err := cmp.Or(s.CheckSpace(), noMount); err != nil {
+		return nil, nil, err
+	}
+
+	l, err := verify(m)
+	if err != nil {
+		return nil, nil, err
+	}
+	return m, l, CheckApplication(c.View, l.Role.Application)
+}
+
+// issueLoginToken creates and audits the token of a login that is allowed.
+func (s *Service) issueLoginToken(
+	ctx context.Context, c *node.Call, m *mounts.Mount, l *Login,
+) (credential.Token, *authstate.Token, error) {
+	token := credential.NewToken(c.View.Cluster.TokenKey)
+	record := loginToken(c, m, l, token)
+	c.Warn(missingPolicies(c, record.Policies)...)
+
+	rec := l.record(c, "auth/"+m.Type+"/login")
+	if m.IsExternal() {
+		rec.DisplayName = record.DisplayName
+		rec.Fields = gate.WithIdentity(rec.Fields, record.Meta)
+	}
+
+	if l.Role.YieldsBatch(m) {
+		return s.loginBatch(ctx, c, m, l, record, rec)
+	}
+
+	rec.Fields["new_accessor"] = record.Accessor
+	rec.Fields["new_policies"] = strings.Join(record.Policies, ", ")
+	return token, &record, s.commit(ctx, c, l, rec, l.Command(record, false))
 }
 
 var errLowSpace = errs.Errorf(errs.AuditUnavailable, "logins are disabled because the disk of the audit log is "+
@@ -183,24 +204,41 @@ func (s *Service) checkLatest(check func(*state.State) error) error {
 // loginToken builds the token for a login: an orphan with the policies of the role and its
 // application.
 func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token) authstate.Token {
-	r, now := &l.Role, c.Now()
-	requested := clock.Seconds(r.TTL)
-	if requested == 0 {
-		requested = defaultTTL(m)
-		for _, limit := range []int64{r.MaxTTL, r.ExplicitMax} { // cap the default TTL here, to avoid a "TTL capped" warning later
-			if limit != 0 {
-				requested = min(requested, clock.Seconds(limit))
-			}
-		}
-	}
-	ttl, warnings := grantTTL(m, clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
+	r := &l.Role
+	now := c.Now()
+	ttl, warnings := loginTTL(m, &r.TokenSettings)
 	c.Warn(warnings...)
+
 	t := authstate.Token{
-		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
-		DisplayName: cmp.Or(l.DisplayName, access.LoginDisplayName(m)), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
-		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
+		Hash:        token.Hash(),
+		Accessor:    authstate.AccessorFor(token.Hash(), random.Text(8)),
+		Policies:    r.LoginPolicies(c.View.Application(r.Application)),
+		Meta:        map[string]string{},
+		DisplayName: cmp.Or(l.DisplayName, access.LoginDisplayName(m)),
+		Path:        m.LoginPath(),
+		Created:     now,
+		TTL:         int64(ttl / time.Second),
+		Expire:      now + int64(ttl),
+		Renewable:   true,
+		Period:      r.Period,
+		ExplicitMax: r.ExplicitMax,
+		Uses:        r.Uses,
+		BoundCIDRs:  r.TokenCIDRs,
+		Application: r.Application,
 	}
 	maps.Copy(t.Meta, l.Meta)
 	_, t.Meta[authstate.LoginRole] = mounts.CutRoleName(r.Name)
 	return t
+}
+
+// loginTTL decides the lifetime of a login's token. The warnings describe any capping.
+func loginTTL(m *mounts.Mount, r *authstate.TokenSettings) (time.Duration, []string) {
+	maxTTL := clock.Seconds(r.MaxTTL)
+	explicitMax := clock.Seconds(r.ExplicitMax)
+
+	requested := clock.Seconds(r.TTL)
+	if requested == 0 { // nobody asked for the default, so it is capped here, without a warning
+		requested = min(defaultTTL(m), longestLife(m, maxTTL, explicitMax))
+	}
+	return grantTTL(m, maxTTL, requested, clock.Seconds(r.Period), explicitMax, 0)
 }

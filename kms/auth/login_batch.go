@@ -35,11 +35,20 @@ func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *mounts.Mount,
 		return credential.Token{}, nil, err
 	}
 	noteBatchToken(rec.Fields, opened)
-	if a := c.View.Application(record.Application); l.Spends || a != nil && a.Activated == 0 {
-		record.Hash, record.Accessor = opened.Hash, opened.Accessor
+
+	if batchLoginWrites(l, c.View.Application(record.Application)) {
+		record.Hash = opened.Hash
+		record.Accessor = opened.Accessor
 		return token, opened, s.commit(ctx, c, l, rec, l.Command(record, true))
 	}
 	return token, opened, s.recordBatchLogin(c, m, l, rec)
+}
+
+// batchLoginWrites decides whether a login needs a command although its token isn't stored. a is the role's
+// application, or nil.
+func batchLoginWrites(l *Login, a *authstate.Application) bool {
+	activates := a != nil && a.Activated == 0
+	return l.Spends || activates
 }
 
 // recordBatchLogin audits and confirms a login that writes nothing, like [node.Node.Finish].
@@ -65,13 +74,20 @@ func (s *Service) confirmBatchLogin(c *node.Call, m *mounts.Mount, l *Login) err
 	if err := s.node.Confirm(c); err != nil {
 		return err
 	}
-	return s.checkLatest(func(latest *state.State) error {
-		if err := l.Unchanged(latest); err != nil {
-			return errs.Stale(err)
-		}
-		if app := l.Role.Application; latest.Mounts().Find(m.UUID) != m || latest.Application(app) != c.View.Application(app) {
-			return errs.Stale(errs.ChangedMeanwhile("role", l.Role.Name))
-		}
-		return nil
-	})
+	return s.checkLatest(func(latest *state.State) error { return l.confirmUnchanged(c.View.State, latest, m) })
+}
+
+// confirmUnchanged checks that the credentials, the role, the mount m, and the application are still those of the
+// state in which the login was verified (invariant 7: access is checked again at the end of a request).
+func (l *Login) confirmUnchanged(verified, latest *state.State, m *mounts.Mount) error {
+	if err := l.Unchanged(latest); err != nil {
+		return errs.Stale(err)
+	}
+
+	sameMount := latest.Mounts().Find(m.UUID) == m
+	sameApplication := latest.Application(l.Role.Application) == verified.Application(l.Role.Application)
+	if !sameMount || !sameApplication {
+		return errs.Stale(errs.ChangedMeanwhile("role", l.Role.Name))
+	}
+	return nil
 }

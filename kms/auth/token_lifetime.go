@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -80,9 +81,8 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 			return nil, err
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
-		if t.IsSession() && t.ID() == c.Token.ID() && !c.Caller.MayRenewSession() {
-			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: a policy denies console sessions, so "+
-				"this session can't be renewed")
+		if err := checkSessionRenewal(c, t); err != nil {
+			return nil, err
 		}
 		return s.renewal(ctx, c, t, increment)
 	})
@@ -95,6 +95,17 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	}
 	s.warnOfParent(c, t)
 	return s.describe(c, t), nil
+}
+
+// checkSessionRenewal keeps a console session from renewing itself as a token while a policy denies sessions
+// (invariant 2: nothing happens without a policy check).
+func checkSessionRenewal(c *node.Call, t *authstate.Token) error {
+	isOwnSession := t.IsSession() && t.ID() == c.Token.ID()
+	if isOwnSession && !c.Caller.MayRenewSession() {
+		return errs.Errorf(errs.PermissionDenied, "permission denied: a policy denies console sessions, so "+
+			"this session can't be renewed")
+	}
+	return nil
 }
 
 // checkRenewable decides whether t may be renewed at all. A token whose role is gone must expire (invariant 11:
@@ -134,28 +145,20 @@ func (s *Service) renewal(
 		return nil, err
 	}
 	c.UsesMount(limits.mount)
-	asked := field.WholeSeconds(increment)
-	if period := clock.Seconds(limits.period); asked != 0 && period != 0 && asked != period {
-		c.Warnf("increment is ignored: a periodic token is renewed for its period, %s", period)
-	}
-	increment = asked
-	if increment == 0 {
-		increment = clock.Seconds(limits.ttl)
-	}
-	if t.IsSession() && increment > sessionIdleTTL { // a longer renewal would lift the idle limit
-		c.Warnf("increment is capped at %s, the idle timeout of a console session", sessionIdleTTL)
-		increment = sessionIdleTTL
-	}
+
 	now := c.Now()
-	ttl, warnings := grantTTL(limits.mount, clock.Seconds(limits.maxTTL), increment, clock.Seconds(limits.period), clock.Seconds(t.ExplicitMax), time.Duration(now-t.Created))
-	if ttl <= 0 {
-		return nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew: the token is %s old, which is more than its role or auth method allows now; get a new token", time.Duration(now-t.Created).Round(time.Second))
+	ttl, warnings, err := limits.grant(t, limits.increment(c, t, increment), time.Duration(now-t.Created))
+	if err != nil {
+		return nil, err
 	}
+
+	// The method comes last, because it may ask another server.
 	if method, ok := s.methods[limits.mount.Type].(Renewer); ok {
 		if err := method.CheckRenewal(ctx, c, limits.mount, t); err != nil {
 			return nil, err
 		}
 	}
+
 	c.Warn(warnings...)
 	return &authstate.RenewToken{Hash: t.Hash, Expire: now + int64(ttl), Role: limits.role, Basis: limits.basis}, nil
 }
@@ -168,27 +171,64 @@ type renewalLimits struct {
 	basis               stored.Basis  // of that role
 }
 
-// renewalLimitsOf returns the limits for renewing t, which are normally stored in the token. A
-// token from a login uses its role's current limits instead, as in Vault. Tightening or
-// deleting a role therefore also affects clients that are already logged in. A renewal never
-// changes a token's policies.
+// increment returns the lifetime that a renewal asks for, and warns if the requested one doesn't apply.
+func (l renewalLimits) increment(c *node.Call, t *authstate.Token, requested time.Duration) time.Duration {
+	asked := field.WholeSeconds(requested)
+	period := clock.Seconds(l.period)
+	if period != 0 && asked != 0 && asked != period {
+		c.Warnf("increment is ignored: a periodic token is renewed for its period, %s", period)
+	}
+
+	increment := cmp.Or(asked, clock.Seconds(l.ttl))
+	if t.IsSession() && increment > sessionIdleTTL { // a longer renewal would lift the idle limit
+		c.Warnf("increment is capped at %s, the idle timeout of a console session", sessionIdleTTL)
+		return sessionIdleTTL
+	}
+	return increment
+}
+
+// grant decides how long t, which has the given age, lives after a renewal. The warnings describe any capping.
+func (l renewalLimits) grant(t *authstate.Token, increment, age time.Duration) (time.Duration, []string, error) {
+	maxTTL := clock.Seconds(l.maxTTL)
+	ttl, warnings := grantTTL(l.mount, maxTTL, increment, clock.Seconds(l.period), clock.Seconds(t.ExplicitMax), age)
+	if ttl <= 0 {
+		return 0, nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew: the token is %s old, "+
+			"which is more than its role or auth method allows now; get a new token", age.Round(time.Second))
+	}
+	return ttl, warnings, nil
+}
+
+// renewalLimitsOf returns the limits for renewing t. They are stored in the token, unless it came from a login.
 func (s *Service) renewalLimitsOf(c *node.Call, t *authstate.Token) (renewalLimits, error) {
-	limits := renewalLimits{ttl: t.TTL, period: t.Period, mount: tokenMount(c)}
 	if !t.FromLogin() {
-		return limits, nil
+		return renewalLimits{ttl: t.TTL, period: t.Period, mount: tokenMount(c)}, nil
 	}
-	var r *Role
-	limits.mount = t.LoginMount(c.View.Mounts())
-	if limits.mount != nil && s.methods[limits.mount.Type] != nil {
-		r, limits.basis = s.methods[limits.mount.Type].Role(c, limits.mount, t.Meta[authstate.LoginRole])
+
+	var role *Role
+	var basis stored.Basis
+	m := t.LoginMount(c.View.Mounts())
+	if m != nil && s.methods[m.Type] != nil {
+		role, basis = s.methods[m.Type].Role(c, m, t.Meta[authstate.LoginRole])
 	}
-	if r == nil || r.Application != t.Application {
-		return limits, errs.Errorf(errs.TokenNotRenewable, "the token cannot be renewed because its role no longer "+
-			"exists; log in again with another role")
+	return loginRenewalLimits(t, m, role, basis)
+}
+
+// loginRenewalLimits returns the current limits of a login's role, which is nil if it is gone. As in Vault, tightening
+// or deleting a role therefore also affects clients that are already logged in (invariant 11: anything that was revoked
+// stays that way). A renewal never changes a token's policies.
+func loginRenewalLimits(t *authstate.Token, m *mounts.Mount, role *Role, basis stored.Basis) (renewalLimits, error) {
+	sameRole := role != nil && role.Application == t.Application
+	if !sameRole {
+		return renewalLimits{}, errs.Errorf(errs.TokenNotRenewable, "the token cannot be renewed because its role no "+
+			"longer exists; log in again with another role")
 	}
-	limits.role, limits.maxTTL, limits.period = r.Name, r.MaxTTL, r.Period
-	if r.TTL != 0 {
-		limits.ttl = r.TTL
-	}
-	return limits, nil
+
+	return renewalLimits{
+		ttl:    cmp.Or(role.TTL, t.TTL),
+		maxTTL: role.MaxTTL,
+		period: role.Period,
+		mount:  m,
+		role:   role.Name,
+		basis:  basis,
+	}, nil
 }
