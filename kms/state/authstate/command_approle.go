@@ -224,19 +224,36 @@ func (tx *Txn) expireSecretIDs() {
 // command and applying it. The secret ID is nil if the role requires none.
 func (tx *Txn) checkLogin(role, roleID string, hash []byte) (*AppRole, *SecretID, error) {
 	r, ok := tx.approles.Get([]byte(role))
-	if !ok || r.RoleID != roleID || r.NoSecretID != (len(hash) == 0) {
+	if !ok {
 		return nil, nil, stateerr.ErrLogin
 	}
+
 	var s *SecretID
 	if !r.NoSecretID {
-		if s, ok = tx.secretIDs.Get(SecretPath(role, hash)); !ok || s.Expired(tx.Time) {
-			return nil, nil, stateerr.ErrLogin
-		}
+		s, _ = tx.secretIDs.Get(SecretPath(role, hash))
 	}
+	if !r.stillAccepts(roleID, hash, s, tx.Time) {
+		return nil, nil, stateerr.ErrLogin
+	}
+
 	if a, ok := tx.applications.Get([]byte(r.Application)); ok && a.Blocked != 0 {
 		return nil, nil, stateerr.ErrApplicationBlocked
 	}
 	return r, s, nil
+}
+
+// stillAccepts reports whether the role ID and the secret ID's hash that a node verified still log in to r
+// (invariant 7: access is checked again at the end of a request). s is the secret ID with that hash, or nil.
+func (r *AppRole) stillAccepts(roleID string, hash []byte, s *SecretID, now int64) bool {
+	if r.RoleID != roleID {
+		return false
+	}
+
+	verifiedSecretID := len(hash) != 0
+	if r.NoSecretID {
+		return !verifiedSecretID
+	}
+	return verifiedSecretID && s != nil && !s.Expired(now)
 }
 
 // finishLogin consumes a use of the secret ID and activates the application. Either may be nil.

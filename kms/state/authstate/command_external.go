@@ -117,10 +117,12 @@ type LoginExternal struct {
 }
 
 func (c *LoginExternal) Apply(tx *Txn) error {
-	r, m := tx.ExternalRole(c.Role), mountOfRole(tx, c.Role)
-	if r == nil || r.Closed || r.Index != c.RoleIndex || m == nil || m.LoginPath() != c.Token.Path || tx.ExternalConfig(m).Revision() != c.ConfigIndex {
+	r := tx.ExternalRole(c.Role)
+	m := mountOfRole(tx, c.Role)
+	if r == nil || m == nil || !c.verifiedUnder(r, m, tx.ExternalConfig(m)) {
 		return stateerr.ErrStale
 	}
+
 	a := tx.Application(r.Application)
 	if a != nil && a.Blocked != 0 {
 		return stateerr.ErrApplicationBlocked
@@ -137,6 +139,15 @@ func (c *LoginExternal) Apply(tx *Txn) error {
 	}
 	tx.finishLogin(a, nil)
 	return nil
+}
+
+// verifiedUnder reports whether the login was verified under this very role, mount path, and config, which may be nil
+// (invariant 7: access is checked again at the end of a request).
+func (c *LoginExternal) verifiedUnder(r *ExternalRole, m *mounts.Mount, config *ExternalConfig) bool {
+	sameRole := r.Index == c.RoleIndex && !r.Closed
+	samePath := m.LoginPath() == c.Token.Path
+	sameConfig := config.Revision() == c.ConfigIndex
+	return sameRole && samePath && sameConfig
 }
 
 func (c *PutExternalRole) Validate() error {

@@ -80,23 +80,39 @@ func LowerPolicyNames(names []string) []string {
 }
 
 // Grants reports whether a login with this role would yield a token at least as powerful as the
-// given token. Pass nil if the role has no application or the login has no secret ID.
+// given token (invariant 8: a concurrent change never undoes an acknowledged one). Pass nil if the role has no
+// application or the login has no secret ID.
 func (r *TokenSettings) Grants(a *Application, s *SecretID, t *Token) bool {
+	return r.grantsPolicies(a, t) && r.grantsAddresses(s, t) && r.grantsLifetime(t) && withinLimit(t.Uses, r.Uses)
+}
+
+func (r *TokenSettings) grantsPolicies(a *Application, t *Token) bool {
 	allowed := r.LoginPolicies(a)
 	for _, p := range t.Policies {
 		if _, ok := slices.BinarySearch(allowed, p); !ok {
 			return false
 		}
 	}
-	if !boundWithin(t.BoundCIDRs, r.TokenCIDRs) || s != nil && !boundWithin(t.BoundCIDRs, s.TokenCIDRs) {
+	return true
+}
+
+func (r *TokenSettings) grantsAddresses(s *SecretID, t *Token) bool {
+	withinRole := boundWithin(t.BoundCIDRs, r.TokenCIDRs)
+	withinSecretID := s == nil || boundWithin(t.BoundCIDRs, s.TokenCIDRs)
+	return withinRole && withinSecretID
+}
+
+func (r *TokenSettings) grantsLifetime(t *Token) bool {
+	withinMax := withinLimit(t.TTL, r.MaxTTL)
+	withinExplicitMax := withinLimit(t.TTL, r.ExplicitMax) && withinLimit(t.ExplicitMax, r.ExplicitMax)
+	if !withinMax || !withinExplicitMax {
 		return false
 	}
-	// A non-periodic role does not grant a periodic token, or a token whose TTL exceeds the role's.
-	if r.Period == 0 && (t.Period != 0 || !withinLimit(t.TTL, r.TTL)) {
-		return false
+
+	if r.Period != 0 { // the period takes the place of the role's TTL
+		return withinLimit(t.Period, r.Period) && withinLimit(t.TTL, r.Period)
 	}
-	return withinLimit(t.Period, r.Period) && withinLimit(t.TTL, r.Period) && withinLimit(t.TTL, r.MaxTTL) &&
-		withinLimit(t.ExplicitMax, r.ExplicitMax) && withinLimit(t.TTL, r.ExplicitMax) && withinLimit(t.Uses, r.Uses)
+	return t.Period == 0 && withinLimit(t.TTL, r.TTL)
 }
 
 // GrantsBatch is like Grants, for a batch token of the role's mount m.
@@ -107,11 +123,19 @@ func (r *TokenSettings) GrantsBatch(m *mounts.Mount, a *Application, s *SecretID
 // boundWithin reports whether the first CIDR list is at least as strict as the second. An empty
 // list matches every address.
 func boundWithin(bound, allowed []string) bool {
-	return len(allowed) == 0 || len(bound) != 0 && BoundsInside(bound, allowed)
+	if len(allowed) == 0 {
+		return true
+	}
+	return len(bound) != 0 && BoundsInside(bound, allowed)
 }
 
 // withinLimit reports whether n does not exceed limit. For both, 0 means unlimited.
-func withinLimit(n, limit int64) bool { return limit == 0 || n != 0 && n <= limit }
+func withinLimit(n, limit int64) bool {
+	if limit == 0 {
+		return true
+	}
+	return n != 0 && n <= limit
+}
 
 // YieldsBatch reports whether a login to r, a role of the mount m, yields a batch token.
 func (r *TokenSettings) YieldsBatch(m *mounts.Mount) bool {
