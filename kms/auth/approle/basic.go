@@ -19,7 +19,7 @@ import (
 type login struct {
 	redact.Secret
 	service *Service
-	roleID  string
+	roleID  string // once verified, as the role stores it, without the quotes or spaces that it was sent with
 	secret  credential.SecretIDText
 	removed *authstate.SecretID // the secret id's deleted record, if this request consumed the only remaining use
 }
@@ -153,6 +153,6 @@ func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) err
 	if err := s.quota.LimitToken(c, caller); err != nil {
 		return err
 	}
-	c.SetLogin(&login{service: s, roleID: roleID, secret: credential.SecretIDFrom(secretID)}, t, caller)
+	c.SetLogin(&login{service: s, roleID: found.role.RoleID, secret: credential.SecretIDFrom(secretID)}, t, caller)
 	return nil
 }

@@ -72,3 +72,20 @@ func TestAuthenticateApplication(t *testing.T) {
 		t.Error("the uses are not in the log")
 	}
 }
+
+// The last use removes the secret ID, so the rest of the request finds the role by its ID alone.
+func TestLastUseWithAPastedRoleID(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	id := n.Role("role", wire.AppRoleRequest{})
+
+	for _, pasted := range []string{id + "\n", `"` + id + `"`} {
+		secret, _ := n.SecretID("role", approle.SecretIDRequest{Uses: new(int64(1))})
+		c := n.LoginCall("127.0.0.1")
+		n.Succeeds(n.AuthenticateApplication(c, pasted, secret))
+
+		if _, _, err := c.Login.CallerIn(n.Core.Replica.View(), c); err != nil {
+			t.Errorf("the role ID %q was accepted, but fails after the last use: %v", pasted, err)
+		}
+	}
+}

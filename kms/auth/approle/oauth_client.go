@@ -109,6 +109,7 @@ func (l *clientLogin) identify(c *node.Call) (*authstate.Token, policy.Caller, e
 	if err != nil {
 		return nil, policy.Caller{}, err
 	}
+	l.secret.roleID = found.role.RoleID
 
 	t, caller, err := loginCaller(c, found)
 	if err != nil {

@@ -67,6 +67,7 @@ func TestConfidentialClient(t *testing.T) {
 	for _, tc := range []clientCase{
 		{"by name", "shop", goodSecret, UseToken, unchanged, asClient},
 		{"by role ID", goodRoleID, goodSecret, UseToken, unchanged, asClient},
+		{"by a pasted role ID", goodRoleID + "\n", goodSecret, UseToken, unchanged, asClient},
 		{"revocation", "shop", goodSecret, UseRevoke, unchanged, asClient},
 		{"introspection", "shop", goodSecret, UseIntrospect, unchanged, needsPolicy},
 		{"no secret", "shop", "", UseToken, unchanged, invalid("secret_id")},
