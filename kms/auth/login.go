@@ -83,7 +83,8 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 }
 
 // verifyLogin decides whether a login is allowed. The credentials take the place of a policy check (invariant 2:
-// nothing happens without a policy check), and come before the application, so that only their holder learns of a block.
+// nothing happens without a policy check). They are checked before the application, so that only their holder learns
+// that it is blocked.
 func (s *Service) verifyLogin(
 	c *node.Call, method Method, path string, verify func(*mounts.Mount) (*Login, error),
 ) (*mounts.Mount, *Login, error) {

@@ -1,10 +1,10 @@
-// Package approle is the AppRole auth method: roles, secret ids, and the login with them. The same
-// credentials authenticate single requests by HTTP Basic, and are the secrets of OAuth clients.
+// Package approle implements the AppRole auth method: roles, secret IDs, and logins. The same credentials authenticate
+// single requests through HTTP Basic, and serve as the secrets of OAuth clients.
 //
-// It builds no token and writes no audit record of a login; package auth does that for every method.
+// It doesn't create a login's token or write its audit records. Package auth does that for every method.
 //
-// Secret ids are stored only as keyed hashes. Checking credentials does the same work whether or not
-// the role id exists, and all failures look the same to the client.
+// Secret IDs are stored only as HMACs. Neither the error nor the response time tells a client whether a role ID exists.
 //
-// Start reading at [Service.Login].
+// Start reading at [Service.Login], and then read credentials.go. basic.go and oauth_client.go handle requests that
+// come with credentials instead of a token.
 package approle

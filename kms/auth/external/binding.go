@@ -23,9 +23,9 @@ type Binding struct {
 // Bindings lists the conditions of a role's rule. A credential must meet all of them.
 type Bindings func(*authstate.ExternalRole) []Binding
 
-// Declared returns a role's conditions, so that a method doesn't have to list them again. They are the lists and strings
-// of Request whose widens tag has "unset=", which means that clearing the field widens access. data points to the
-// role's response data, which supplies the values. The embedded token settings are left out.
+// Declared returns a role's conditions, so that a method doesn't have to list them again. They are the lists and
+// strings of Request whose widens tag has "unset=", which means that clearing the field widens access. data points to
+// the role's response data, which supplies the values. The embedded token settings are left out.
 func Declared[Request any](data any, glob bool) (all []Binding) {
 	values := field.ByName(data)
 	for _, f := range settings.For[Request]() {

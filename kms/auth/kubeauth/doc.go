@@ -1,10 +1,10 @@
-// Package kubeauth is the auth method kubernetes. Its credential is the token of a service account, which
-// the cluster's API server judges in a TokenReview.
+// Package kubeauth implements the kubernetes auth method. Its credential is a service account's token, which the
+// cluster's API server verifies in a TokenReview.
 //
-// It trusts nothing that it reads in a token: that serves only to refuse without a review. It sends the
-// token of the node's own Pod to no server but that Pod's API server.
+// It never trusts a token's own claims, and uses them only to reject a login before the review. It never sends the
+// token of the node's Pod to any server but that Pod's API server.
 //
-// Every login and every renewal rests on one review of its own, for the audience of the role.
+// Every successful login and renewal has its own TokenReview, for the role's audience.
 //
-// Start reading at [Service.Login], then review.go.
+// Start reading at [Service.Login], and then read rules.go and review.go.
 package kubeauth

@@ -64,8 +64,8 @@ func (a *api) reviewError(status int, err error) error {
 	return noVerdict{err}
 }
 
-// checkReview decides whether a TokenReview authenticates the token for the role's audience (invariant 2: nothing
-// happens without a policy check, for which a login has only its credential).
+// checkReview decides whether a TokenReview authenticates the token for the role's audience. For a login, this takes
+// the place of a policy check (invariant 2: nothing happens without a policy check).
 func (a *api) checkReview(review *reviewStatus, audience string) error {
 	switch {
 	case review == nil:

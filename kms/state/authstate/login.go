@@ -80,7 +80,7 @@ func LowerPolicyNames(names []string) []string {
 }
 
 // Grants reports whether a login with this role would yield a token at least as powerful as the
-// given token (invariant 8: a concurrent change never undoes an acknowledged one). Pass nil if the role has no
+// given token (invariant 7: access is checked again at the end of a request). Pass nil if the role has no
 // application or the login has no secret ID.
 func (r *TokenSettings) Grants(a *Application, s *SecretID, t *Token) bool {
 	return r.grantsPolicies(a, t) && r.grantsAddresses(s, t) && r.grantsLifetime(t) && withinLimit(t.Uses, r.Uses)
