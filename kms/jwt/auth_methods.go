@@ -35,12 +35,9 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 		t.claims.ClientID, _ = claimvalue.String(claimvalue.Find(t.claims.Raw, "/aud"))
 	}
 
-	// A renewal ignores that a token was used, so that reason must not hide a revocation or a compromise.
-	reason := i.revoked(c, t.claims)
-	used := reason == jose.ReasonReplayed
-	revokedBefore := i.RevokedBefore(c.View, t.claims.Subject, t.claims.ClientID)
-	usedAndRevoked := used && i.issuedBefore(c.View.State, t.claims, revokedBefore)
-	if reason == jose.ReasonRevoked || usedAndRevoked {
+	// A renewal stops only for a revocation or a compromise, so no other reason may hide those two.
+	facts := i.revocationFactsOf(c.View, t.claims)
+	if facts.revoked() {
 		return jose.ReasonRevoked, "the token has been revoked"
 	}
 
@@ -57,8 +54,8 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 	case i.mayBeForgotten(c, t.claims):
 		return jose.ReasonExpired,
 			"the token has expired by the cluster's time, which is ahead of the clock: log in with a new token"
-	case used:
-		return reason, "the token has been used up by a single-use verification"
+	case facts.used:
+		return jose.ReasonReplayed, "the token has been used up by a single-use verification"
 	case v != nil && i.hasWithdrawn(v):
 		return jose.ReasonUnknownKey,
 			"the key that signed the token is suspended or destroyed, or its issuer is deleted"

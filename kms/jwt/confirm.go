@@ -50,7 +50,7 @@ func (w *verifier) stillActive(now *node.Call) error {
 		return err
 	}
 	for _, t := range w.active {
-		if w.revokedSince(now, i, t.claims) {
+		if w.becameInactive(i.revocationFactsOf(now.View, t.claims)) {
 			return w.noLongerActive()
 		}
 	}
@@ -78,15 +78,11 @@ func (w *verifier) stillFitProfile(i *IssuerView) error {
 	return nil
 }
 
-// revokedSince reports whether a token was revoked, or used up by another request, after this
-// request verified it.
-func (w *verifier) revokedSince(now *node.Call, i *IssuerView, claims *jose.Claims) bool {
-	reason := i.revoked(now, claims)
-	usedByThisRequest := reason == jose.ReasonReplayed && w.singleUse
-	if usedByThisRequest { // that reason hides a revocation of the subject or application
-		return i.issuedBefore(now.View.State, claims, i.RevokedBefore(now.View, claims.Subject, claims.ClientID))
-	}
-	return reason != jose.ReasonNone
+// becameInactive decides whether a token that this request has verified was since revoked, or used up by another
+// request (invariant 7: access is checked again at the end of a request).
+func (w *verifier) becameInactive(latest revocationFacts) bool {
+	usedByAnother := latest.used && !w.singleUse
+	return latest.revoked() || usedByAnother
 }
 
 // noLongerActive returns the error for a token that became inactive during the request. Normally

@@ -10,7 +10,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // An explanation is made after the verdict, from the same view of the state, and changes nothing.
@@ -133,12 +132,10 @@ func withRestUnchecked(done ...wire.JWTCheck) []wire.JWTCheck {
 
 // explainVerified lists the checks of a token with a valid signature, in the order of checkClaims.
 func (w *verifier) explainVerified(t *checkedToken, form wire.JWTCheck, signed string) []wire.JWTCheck {
-	found := w.issuer.revocationStatus(w.c.View, &revocation.Claims{
-		JTI: t.claims.JTI, Payload: t.claims.Raw, Subject: t.claims.Subject, Application: t.claims.ClientID,
-	})
-	stateChecks := []wire.JWTCheck{w.explainRevoked(t, found), w.explainSingleUse(t, found)}
+	facts := w.issuer.revocationFactsOf(w.c.View, t.claims)
+	stateChecks := []wire.JWTCheck{explainRevoked(facts), w.explainSingleUse(t, facts)}
 	if t.reason == jose.ReasonReplayed && stateChecks[0].Result == wire.JWTFailed {
-		slices.Reverse(stateChecks) // a use counts before a revoked-before time; see IssuerView.revoked
+		slices.Reverse(stateChecks) // a use counts before a revoked-before time; see revocationFacts.reason
 	}
 	checks := slices.Concat(
 		[]wire.JWTCheck{form, passed(wire.JWTCheckSignature, signed), w.explainType(t), w.explainIssuer(t), w.explainAudience(t), w.explainTime(t), w.explainProfile(t)},
@@ -224,16 +221,16 @@ func (w *verifier) explainProfile(t *checkedToken) wire.JWTCheck {
 	return passed(wire.JWTCheckProfile, "the token's claims fit the required profile")
 }
 
-func (w *verifier) explainRevoked(t *checkedToken, found revocation.Status) wire.JWTCheck {
+func explainRevoked(facts revocationFacts) wire.JWTCheck {
 	var why string
 	switch {
-	case found.Revoked:
+	case facts.tokenRevoked:
 		why = "this token was revoked"
-	case w.issuer.issuedBefore(w.c.View.State, t.claims, found.RevokedBefore):
+	case facts.predatesRevocation:
 		why = "the tokens of its subject or client were revoked after it was issued"
-	case w.issuer.predatesReset(w.c.View.State, t.claims):
+	case facts.predatesReset:
 		why = "the token was issued before the cluster's time was reset"
-	case w.issuer.revoked(w.c, t.claims) == jose.ReasonRevoked:
+	case facts.applicationBlocked:
 		why = "the token's application is blocked"
 	default:
 		return passed(wire.JWTCheckRevoked, "no revocation applies to the token, its subject or its client")
@@ -241,13 +238,13 @@ func (w *verifier) explainRevoked(t *checkedToken, found revocation.Status) wire
 	return failed(wire.JWTCheckRevoked, jose.ReasonRevoked, why)
 }
 
-func (w *verifier) explainSingleUse(t *checkedToken, found revocation.Status) wire.JWTCheck {
+func (w *verifier) explainSingleUse(t *checkedToken, facts revocationFacts) wire.JWTCheck {
 	switch {
 	case w.singleUse && t.reason == jose.ReasonNone:
 		return passed(wire.JWTCheckSingleUse, "this request used the token up")
-	case found.Spent:
+	case facts.used:
 		return failed(wire.JWTCheckSingleUse, jose.ReasonReplayed, "an earlier request with single_use used the token up")
-	case found.Revoked: // a token has one entry in the state, which is a revocation or a use
+	case facts.tokenRevoked: // a token has one entry in the state, which is a revocation or a use
 		return notChecked(wire.JWTCheckSingleUse, "the uses of a revoked token are not tracked")
 	}
 	return passed(wire.JWTCheckSingleUse, "the token is not used up, and this request did not use it up")

@@ -38,38 +38,59 @@ func (f *revokeItem) spread(foreign *foreignView, it *RevokeRequest) {
 	}
 }
 
-// findForeignToken is findToken for a foreign issuer. An expired token needs no key, which may be gone.
-// Errors: errs.BadRequest, errs.IssuerUnavailable.
-func (f *revokeItem) findForeignToken(r *revoker, text string) (err error) {
+// findForeignToken is findOwnToken for a foreign issuer. Errors: errs.BadRequest, errs.IssuerUnavailable.
+func (f *revokeItem) findForeignToken(r *revoker, text string) error {
 	f.audited.Input = r.s.node.Hash(gate.HashToken, r.issuer.UUID, []byte(text))
-	refuse := func(why string) error {
-		return errs.Errorf(errs.BadRequest, "this is not a token of the foreign issuer %s: %s", r.issuer.Name, why)
+
+	foreign := r.issuer.foreign
+	t, err := foreign.parseForRevocation(text)
+	if err != nil {
+		return err
 	}
-	t := checkedToken{foreign: r.issuer.foreign}
-	if t.token, err = jose.Parse(text); err == nil {
-		t.claims, err = jose.ParseClaims(t.token.Payload)
-	}
-	switch {
-	case err != nil:
-		return refuse(cmp.Or(DescribeNonJWT(text), "it is not a well-formed signed JWT"))
-	case t.foreign.keyOf(t.claims.Issuer) == nil:
-		return refuse("its iss belongs to another issuer; revoke it there")
-	case expiredEverywhere(r.c, t.claims.Expires.Unix()+1):
+	if expiredEverywhere(r.c, expiryOf(t.claims)) { // this needs no key, which may be gone
 		f.out.Expired = true
 		return nil
-	case r.ctx == nil:
-	case t.foreign.Closed:
-		return checkOpen(t.foreign.Foreign)
-	default:
-		if t, _, err = r.s.checkForeignSignature(r.ctx, r.keyWait, r.c, t.foreign, text); err != nil {
+	}
+
+	if checksSignatures := r.ctx != nil; checksSignatures {
+		if err := checkOpen(foreign.Foreign); err != nil {
 			return err
-		} else if t.claims == nil {
-			return refuse("its signature matches none of the issuer's current keys; if an older key signed it, " +
-				"revoke it by 'jti' or 'sub'")
+		}
+		t, _, err = r.s.checkForeignSignature(r.ctx, r.keyWait, r.c, foreign, text)
+		if err != nil {
+			return err
+		}
+		if t.claims == nil {
+			return foreign.errNotItsToken("its signature matches none of the issuer's current keys; " +
+				"if an older key signed it, revoke it by 'jti' or 'sub'")
 		}
 	}
+
 	f.setToken(r, &t)
 	return nil
+}
+
+// parseForRevocation reads a token without checking its signature. It rejects a token with another iss, which would
+// remain usable after a revocation here (invariant 11: anything that was revoked stays that way). Error:
+// errs.BadRequest.
+func (f *foreignView) parseForRevocation(text string) (t checkedToken, err error) {
+	t.foreign = f
+	t.token, err = jose.Parse(text)
+	if err == nil {
+		t.claims, err = jose.ParseClaims(t.token.Payload)
+	}
+	if err != nil {
+		return t, f.errNotItsToken(cmp.Or(DescribeNonJWT(text), "it is not a well-formed signed JWT"))
+	}
+
+	if f.keyOf(t.claims.Issuer) == nil {
+		return t, f.errNotItsToken("its iss belongs to another issuer; revoke it there")
+	}
+	return t, nil
+}
+
+func (f *foreignView) errNotItsToken(why string) error {
+	return errs.Errorf(errs.BadRequest, "this is not a token of the foreign issuer %s: %s", f.Name, why)
 }
 
 // warnOfForeignSubjects warns of a subject that was probably meant for another issuer.

@@ -3,11 +3,8 @@
 package jwt
 
 import (
-	"encoding/hex"
 	"slices"
-	"strings"
 
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -16,61 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/issuerstate"
-	"github.com/signet-kms/signet/kms/state/revocation"
 )
-
-// findLogins builds the revocations that end a user's logins with a given sid or id. One session of a login
-// server may have logins at several clients. Error: errs.BadRequest.
-func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
-	hash, err := hex.DecodeString(it.Family)
-	switch {
-	case (it.SID == "") == (it.Family == ""):
-		return errs.Errorf(errs.BadRequest, "set exactly one of 'sid' and 'family' to revoke one login, "+
-			"or omit both to revoke all of the user's logins")
-	case it.Subject == "" || it.Token != "" || it.JTI != "" || it.Expires != 0 || it.IssuedBefore != 0:
-		return errs.Errorf(errs.BadRequest,
-			"'sid' and 'family' require 'sub', and can't be combined with any other field except 'client_id'")
-	case it.Family != "" && (err != nil || len(hash) != len(grant.FamilyHash{})):
-		return errs.Errorf(errs.BadRequest, "'family' must be 16 hexadecimal digits, as jwt/grants lists it (signet grant list)")
-	case max(len(it.Subject), len(it.ClientID)) > MaxRevokedName || len(it.SID) > grant.MaxSID:
-		return errs.Errorf(errs.BadRequest, "'sub' and 'client_id' must be at most %d bytes, and 'sid' at most %d", MaxRevokedName, grant.MaxSID)
-	}
-	i, c := r.issuer, r.c
-	c.NoteMissing() // a consent does not wait for all nodes
-	var entries []issuerstate.Revocation
-	var ended []string
-	withoutSID := false
-	for _, g := range c.View.Grants.GrantsOf(i.Name, &i.issued, it.Subject, grant.Seconds(c.View.Time)) {
-		for _, family := range g.Families {
-			switch {
-			case it.ClientID != "" && it.ClientID != g.Client:
-			case it.SID != "" && family.SID == it.SID, slices.Equal(family.Hash[:], hash):
-				e := i.grantEntry(g.Subject, g.Client)
-				e.Family = family.Hash[:]
-				entries, ended = append(entries, e), append(ended, family.ID())
-			case it.SID != "" && family.SID == "":
-				withoutSID = true
-			}
-		}
-	}
-	f.audited.Claims = r.s.AuditSubject(gate.HashClaim, i, it.Subject)
-	if entries == nil {
-		f.out.Expired = true
-		text := "nothing was revoked: the user has no such login, or it has already expired or been revoked"
-		if c.Replayed { // the first request may have ended it
-			text = "this request is a retry, and the user has no such login anymore"
-		} else if withoutSID {
-			text += "; some logins have no sid, so revoke them by the 'family' that jwt/grants lists " +
-				"(signet grant list)"
-		}
-		c.Warn(text)
-		return nil
-	}
-	f.audited.Claims = append(f.audited.Claims, audit.Claim{Name: "family", Value: strings.Join(ended, " ")})
-	f.entry, f.more, f.id = entries[0], entries[1:], revocation.ID(entries[0].ID)
-	return nil
-}
 
 // Vouched reports whether a refresh token is useless to a thief, and all nodes know what follows from that: see
 // grant.Turn.Vouched.

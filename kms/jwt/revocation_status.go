@@ -2,7 +2,6 @@ package jwt
 
 import (
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -21,26 +20,50 @@ func (i *IssuerView) entryOf(claims *jose.Claims) revocation.ID {
 	return key.Payload(claims.Raw)
 }
 
-// revoked decides whether a correctly signed token is revoked or used up. A token can be revoked individually, by
-// subject, or by application. This node's state is enough, because a revocation returns only after every node has
-// applied it or lost its lease (invariant 6).
-func (i *IssuerView) revoked(c *node.Call, claims *jose.Claims) jose.Reason {
-	if i.applicationBlocked(c.View, claims.ClientID) || i.predatesReset(c.View.State, claims) {
-		return jose.ReasonRevoked
-	}
+// revocationFacts is what the state says about a correctly signed token. Verification, its final check, its
+// explanation, and logins all decide from these facts, so they can't disagree about what is revoked.
+type revocationFacts struct {
+	tokenRevoked       bool // the token itself was revoked
+	predatesRevocation bool // it was issued before its subject, its application, or its grant was revoked
+	predatesReset      bool // it was issued before the cluster's time was reset
+	applicationBlocked bool
+	used               bool // a single-use verification has used it up
+}
 
-	found := i.revocationStatus(c.View, &revocation.Claims{
+// revocationFactsOf looks up a correctly signed token. This node's state is enough, because a revocation returns only
+// after every node has applied it or lost its lease (invariant 6: no node responds from a state that may be stale).
+func (i *IssuerView) revocationFactsOf(v *replica.View, claims *jose.Claims) revocationFacts {
+	found := i.revocationStatus(v, &revocation.Claims{
 		JTI:         claims.JTI,
 		Payload:     claims.Raw,
 		Subject:     claims.Subject,
 		Application: claims.ClientID,
 	})
+
+	return revocationFacts{
+		tokenRevoked:       found.Revoked,
+		predatesRevocation: i.issuedBefore(v.State, claims, found.RevokedBefore),
+		predatesReset:      i.predatesReset(v.State, claims),
+		applicationBlocked: i.applicationBlocked(v, claims.ClientID),
+		used:               found.Spent,
+	}
+}
+
+// revoked decides whether the token is revoked in any way, whether or not it has been used (invariant 11: anything
+// that was revoked stays that way).
+func (f revocationFacts) revoked() bool {
+	return f.tokenRevoked || f.predatesRevocation || f.predatesReset || f.applicationBlocked
+}
+
+// reason returns the reason that verification reports, or ReasonNone. A used token is still reported as replayed
+// after its subject or application is revoked, so call revoked to find out about a revocation.
+func (f revocationFacts) reason() jose.Reason {
 	switch {
-	case found.Revoked:
+	case f.applicationBlocked, f.predatesReset, f.tokenRevoked:
 		return jose.ReasonRevoked
-	case found.Spent: // the token was already used up by a single-use verification
+	case f.used:
 		return jose.ReasonReplayed
-	case i.issuedBefore(c.View.State, claims, found.RevokedBefore):
+	case f.predatesRevocation:
 		return jose.ReasonRevoked
 	}
 	return jose.ReasonNone

@@ -1,7 +1,6 @@
 package jwt
 
 import (
-	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -9,9 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/keysource"
@@ -21,27 +18,9 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
-	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
-
-// RevokeRequest selects tokens to revoke. Set exactly one of Token, JTI, Subject and ClientID, or
-// Subject and ClientID together to remove a grant. SID or Family narrows Subject to one login.
-type RevokeRequest struct {
-	Token        string
-	JTI          string
-	Expires      int64 // with JTI: the token's exp claim, or 0 if it is unknown
-	Subject      string
-	ClientID     string
-	SID, Family  string // with Subject, and optionally ClientID: the login to end
-	IssuedBefore int64  // limits Subject or ClientID to tokens issued before this Unix time; 0 means now
-
-	// The request had the field, but without a value, as from an unset variable.
-	EmptySubject, EmptyClientID, EmptyLogin bool
-
-	Err error // error from parsing the item, reported only after the policy check
-}
 
 // RevokeResult is the outcome of one RevokeRequest.
 type RevokeResult struct {
@@ -134,7 +113,7 @@ func (r *revoker) command(ctx context.Context, a *gate.Admission, issuer string)
 	if err := r.find(issuer, u); err != nil {
 		return nil, err
 	}
-	cmd := &issuerstate.RevokeIssued{Issuer: r.issuer.Name, UUID: r.issuer.UUID}
+	cmd := r.issuer.revokeCommand()
 	for n := range r.found {
 		if f := &r.found[n]; len(f.entry.ID) != 0 {
 			cmd.Entries = append(append(cmd.Entries, f.entry), f.more...)
@@ -155,6 +134,10 @@ func (r *revoker) command(ctx context.Context, a *gate.Admission, issuer string)
 	return cmd, nil
 }
 
+func (i *IssuerView) revokeCommand(entries ...issuerstate.Revocation) *issuerstate.RevokeIssued {
+	return &issuerstate.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: entries}
+}
+
 // find fills r.found with a revocation for each requested item. Without a keyring handle, it does
 // not check token signatures.
 func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
@@ -168,180 +151,82 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 		if err := r.c.PaceBatch(len(r.items)); err != nil {
 			return err
 		}
-		f := &r.found[n]
-		*f = revokeItem{}
+
+		var f revokeItem
 		if err := f.find(r, u, &r.items[n]); err != nil {
-			if err = translate.Error(err); !r.batch || !affectsOneItem(err) {
+			err = translate.Error(err)
+			if !r.batch || !affectsOneItem(err) {
 				return err
 			}
-			*f = revokeItem{out: RevokeResult{Err: err}}
+			f = revokeItem{out: RevokeResult{Err: err}}
 		}
-		if it := &r.items[n]; r.issuer.foreign != nil && it.Token == "" && len(f.entry.ID) != 0 {
-			f.spread(r.issuer.foreign, it)
-		}
-		f.audited.Index, f.audited.Code = n, errs.Code(f.out.Err)
+
+		f.audited.Index = n
+		f.audited.Code = errs.Code(f.out.Err)
+		r.found[n] = f
 	}
 	return nil
 }
 
-// MaxRevokedName is the maximum size in bytes of a jti, subject or client id to revoke.
-const MaxRevokedName = 1024
-
+// find validates one item of the request, and builds its revocation.
 func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
-	named := 0
-	for _, name := range [...]string{it.Token, it.JTI, it.Subject, it.ClientID} {
-		if name != "" {
-			named++
-		}
+	if err := it.check(r.issuer); err != nil {
+		return err
 	}
-	byTime := it.Subject != "" || it.ClientID != ""
-	ofGrant := named == 2 && it.Subject != "" && it.ClientID != ""
-	switch {
-	case it.Err != nil:
-		return it.Err
-	case r.issuer.foreign != nil && (it.ClientID != "" || it.SID != "" || it.Family != "" || it.EmptyLogin):
-		return errs.Errorf(errs.BadRequest, "%s is a foreign issuer, whose clients and logins Signet does not know: revoke by 'token', 'jti' or 'sub'", r.issuer.Name)
-	case it.SID != "" || it.Family != "" || it.EmptyLogin:
-		return f.findLogins(r, it)
-	case named != 1 && !ofGrant:
-		return errs.Errorf(errs.BadRequest, "specify exactly one of 'token', 'jti', 'sub' and 'client_id', or 'sub' and 'client_id' together")
-	case ofGrant && it.IssuedBefore != 0:
-		return errs.Errorf(errs.BadRequest, "'sub' and 'client_id' together remove the whole grant: omit issued_before")
-	case max(len(it.JTI), len(it.Subject), len(it.ClientID)) > MaxRevokedName:
-		return errs.Errorf(errs.BadRequest, "'jti', 'sub' and 'client_id' must be at most %d bytes", MaxRevokedName)
-	case it.IssuedBefore != 0 && !byTime:
-		return errs.Errorf(errs.BadRequest, "issued_before requires 'sub' or 'client_id'")
-	case it.Expires != 0 && it.JTI == "":
-		return errs.Errorf(errs.BadRequest, "exp requires 'jti'")
-	case it.IssuedBefore < 0 || it.Expires < 0 || it.IssuedBefore > issuerstate.MaxCutOff || it.Expires > issuerstate.MaxCutOff:
-		return errs.Errorf(errs.BadRequest, "issued_before and exp must be seconds since 1970")
+
+	target := it.target()
+	if target == targetLogins {
+		f.findLogins(r, it)
+		return nil
 	}
-	if it.EmptySubject && it.ClientID != "" {
-		// Other applications are exempt, because older programs send "" for the fields they do not use.
-		if r.c.View.Grants.Client(r.issuer.Name, it.ClientID) != nil {
-			return errs.Errorf(errs.BadRequest, "'sub' is empty: name the user whose grant to remove, or omit 'sub' to log out every user of the client %s", it.ClientID)
-		}
-		r.c.NoteMissing()
+	if err := r.issuer.checkEmptySubject(r.c, it); err != nil {
+		return err
 	}
-	switch {
-	case ofGrant:
+
+	switch target {
+	case targetToken:
+		return f.findToken(r, u, it.Token)
+	case targetGrant:
 		f.findGrant(r, it)
 		return nil
-	case it.Token != "" && r.issuer.foreign != nil:
-		return f.findForeignToken(r, it.Token)
-	case credential.IsGrantToken(it.Token):
-		text, err := r.issuer.JoinWrapped(r.c, it.Token)
-		if err != nil {
-			return err
-		}
-		return f.findFamily(r, text)
-	case it.Token != "":
-		return f.findToken(r, u, it.Token)
-	case gate.LooksSecret(it.JTI):
-		return errs.Errorf(errs.BadRequest, "'jti' looks like a token; send tokens as 'token', "+
-			"and if you pasted a credential by mistake, replace that credential")
-	case it.JTI != "":
+	case targetJTI:
 		f.findJTI(r, it)
-	case it.Subject != "":
-		f.id = r.issuer.issued.Subject(it.Subject)
+	case targetSubject:
+		f.setRevokedBefore(r.issuer.issued.Subject(it.Subject), it.IssuedBefore)
 		f.audited.Claims = r.s.AuditSubject(gate.HashClaim, r.issuer, it.Subject)
-	default:
-		f.id = r.issuer.issued.Application(it.ClientID)
-		r.named = append(r.named, it.ClientID)
+	case targetClient:
+		f.setRevokedBefore(r.issuer.issued.Application(it.ClientID), it.IssuedBefore)
 		f.audited.Claims = []audit.Claim{{Name: "client_id", Value: gate.Scrub(it.ClientID)}}
+		r.named = append(r.named, it.ClientID)
 	}
-	if byTime {
-		if ahead := it.IssuedBefore - wallSeconds(r.c); ahead > 1 {
-			return errs.Errorf(errs.BadRequest, "issued_before is %d s ahead of the current time: omit it to revoke all tokens issued so far", ahead)
-		}
-		f.entry = issuerstate.Revocation{ID: f.id[:], CutOff: true, Before: it.IssuedBefore}
+
+	if err := checkIssuedBefore(it.IssuedBefore, wallSeconds(r.c)); err != nil {
+		return err
+	}
+	if r.issuer.foreign != nil && len(f.entry.ID) != 0 {
+		f.spread(r.issuer.foreign, it)
 	}
 	return nil
 }
 
-func (f *revokeItem) findJTI(r *revoker, it *RevokeRequest) {
-	f.id, f.out.JTI, f.audited.JTI = r.issuer.issued.Token(it.JTI), it.JTI, it.JTI
-	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: it.Expires}
-	switch {
-	case it.Expires > wallSeconds(r.c)+r.issuer.maxTokenLifetime()+jose.MaxLeeway:
-		f.entry.Exp = 0 // the given exp is impossibly late; 0 selects the issuer's longest token lifetime
-	case it.Expires != 0 && expiredEverywhere(r.c, it.Expires):
-		f.entry, f.out.Expired = issuerstate.Revocation{}, true
-	}
-	f.exp = it.Expires
-}
-
-// expiredEverywhere reports whether all nodes reject a token that expires at exp, in Unix seconds.
-// It compares exp with the timestamp of the replicated state, because this node's clock may be
-// ahead.
-func expiredEverywhere(c *node.Call, exp int64) bool {
-	return exp != 0 && exp+jose.MaxLeeway <= c.View.WallTime()/int64(time.Second)
-}
-
-// findToken checks a token's signature and builds the revocation for that token. It accepts tokens
-// signed by a suspended key version, because the version may be reactivated. Error:
-// errs.BadRequest.
-func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
-	f.audited.Input = r.s.node.Hash(gate.HashToken, r.issuer.UUID, []byte(text))
-	t, err := r.issuer.signedBy(u, text)
-	switch {
-	case err != nil:
-		return err
-	case t == nil && r.issuer.outlivedKey(r.c, text):
-		f.out.Expired = true
-		return nil
-	case t == nil:
-		why := cmp.Or(DescribeNonJWT(text), "its format, key or signature is invalid; if it is another issuer's, revoke it there")
-		if _, err := jose.ParseEncrypted(text); err == nil {
-			why = "it is encrypted; revoke the inner token by its jti, or send this one to jwt/revocation"
-		}
-		return errs.Errorf(errs.BadRequest, "this is not a token of the issuer %s: %s", r.issuer.Name, why)
-	}
-	if err := cmp.Or(rejectOtherIssuer(r.c, r.issuer, t.claims), refuseIDToken(errs.BadRequest, t.claims)); err != nil {
-		return err
-	}
-	f.setToken(r, t)
-	return nil
-}
-
-// setToken builds the revocation for a token of the issuer.
-func (f *revokeItem) setToken(r *revoker, t *checkedToken) {
-	f.id = r.issuer.entryOf(t.claims)
-	f.out.JTI, f.audited.JTI, f.audited.KeyVersion = t.claims.JTI, t.jti(), t.number()
-	exp := t.claims.Expires.Unix() + 1 // Unix drops any fraction of exp, so add a second to cover the token's whole life
-	if f.exp = exp; expiredEverywhere(r.c, exp) {
-		f.out.Expired = true
-		return
-	}
-	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: min(exp, issuerstate.MaxCutOff)}
-}
-
-// outlivedKey reports whether text claims to be a token of the issuer whose key version is gone, as every
-// token is some time after a rotation. Its signature cannot be checked, and nobody accepts it any more.
-func (i *IssuerView) outlivedKey(c *node.Call, text string) bool {
-	text, _, _ = i.openOpaque(text) // "" if it does not open
-	t, err := jose.Parse(text)
-	if err != nil || t.Header.KID == "" {
-		return false
-	}
-	claims, err := jose.ParseClaims(t.Payload)
-	if err != nil || claims.Issuer != i.URL {
-		return false
-	}
-	if v := i.byKID[t.Header.KID]; v != nil {
-		return v.State == keystate.Destroyed && !v.IsLost() // a backup can bring a lost version back
-	}
-	return expiredEverywhere(c, claims.Expires.Unix()+1)
-}
-
-// rejectOtherIssuer returns errs.BadRequest if the token's iss names another issuer in this
-// cluster. Two issuers may have imported the same key, so the signature does not tell them apart.
-// Revoking the token at the wrong issuer would leave it active.
-func rejectOtherIssuer(c *node.Call, i *IssuerView, claims *jose.Claims) error {
-	if claims.Issuer == i.URL || !c.View.IssuerURLTaken(claims.Issuer) {
+// checkEmptySubject rejects an empty sub next to an OAuth client, so that an unset variable can't log out all of the
+// client's users. Other applications are exempt, because older programs send "" for the fields that they don't use.
+func (i *IssuerView) checkEmptySubject(c *node.Call, it *RevokeRequest) error {
+	if !it.EmptySubject || it.ClientID == "" {
 		return nil
 	}
-	return errs.Errorf(errs.BadRequest, "the token's iss does not match the issuer %s: revoke it at the issuer that it names", i.Name)
+	if c.View.Grants.Client(i.Name, it.ClientID) == nil {
+		c.NoteMissing() // the client may be newer than this node's state
+		return nil
+	}
+	return errs.Errorf(errs.BadRequest, "'sub' is empty: name the user whose grant to remove, "+
+		"or omit 'sub' to log out every user of the client %s", it.ClientID)
+}
+
+// setRevokedBefore builds the revocation for all tokens of a subject or an application that were issued before a time.
+func (f *revokeItem) setRevokedBefore(id revocation.ID, before int64) {
+	f.id = id
+	f.entry = issuerstate.Revocation{ID: id[:], CutOff: true, Before: before}
 }
 
 // quoted returns text as a JSON string, the form in which claims are hashed.
@@ -369,22 +254,31 @@ func (r *revoker) record(a *gate.Admission) {
 func (r *revoker) results() []RevokeResult {
 	out := make([]RevokeResult, len(r.found))
 	for n := range r.found {
-		f := &r.found[n]
-		if out[n] = f.out; len(f.entry.ID) == 0 {
-			continue
-		}
-		if expiredEverywhere(r.c, f.exp) { // the token turned out to be expired when the write was applied
-			out[n].Expired = true
-			continue
-		}
-		out[n].IssuedBefore = max(0, r.c.View.RevokedBefore(f.id)-r.c.View.AheadSeconds())
-		until := r.c.View.KeptUntil(f.id)
-		if until == 0 { // nothing is stored: this repeats an earlier request, whose revocation expired or was never made
-			out[n] = RevokeResult{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
-			continue
-		}
-		out[n].KeptUntil = time.Unix(0, until-r.c.View.Ahead).UTC()
+		out[n] = r.found[n].result(r.c)
 	}
+	return out
+}
+
+// result decides what the caller is told about an item after the write. It reports a revocation only if the state has
+// it (invariant 4: an acknowledged write survives).
+func (f *revokeItem) result(c *node.Call) RevokeResult {
+	out := f.out
+	if len(f.entry.ID) == 0 {
+		return out
+	}
+	if expiredEverywhere(c, f.exp) { // the token turned out to be expired when the write was applied
+		out.Expired = true
+		return out
+	}
+
+	until := c.View.KeptUntil(f.id)
+	if until == 0 { // this repeats an earlier request, whose revocation expired or was never made
+		return RevokeResult{Err: errs.Errorf(errs.BadRequest,
+			"no revocation is stored for this item; try again with another idempotency key")}
+	}
+
+	out.IssuedBefore = max(0, c.View.RevokedBefore(f.id)-c.View.AheadSeconds())
+	out.KeptUntil = time.Unix(0, until-c.View.Ahead).UTC()
 	return out
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -42,58 +41,95 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if err := cmp.Or(missing, f.check()); err != nil {
 			return nil, err
 		}
-		if i.key == nil {
-			return nil, fmt.Errorf("the issuer %s has no key", issuer)
-		}
-		u, err := s.node.OpenKey(c, a.Pass(), pass.Verify, i.key.ID())
-		if err != nil {
-			return nil, err
-		}
-		defer u.Close()
-		if f.Token, err = i.JoinWrapped(c, f.Token); err != nil {
-			return nil, err
-		}
-		a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
-		if credential.IsGrantToken(f.Token) {
-			return s.revokeFamily(c, a, i, f.Token)
-		}
-		signed, err := s.signedPart(c, a, i, f.Token)
-		if err != nil {
-			return nil, err
-		}
-		t, err := i.signedBy(u, signed)
-		if t != nil {
-			err = cmp.Or(rejectOtherIssuer(c, i, t.claims), refuseIDToken(errs.Unsupported, t.claims))
-		}
-		if err == nil && t == nil {
-			if what := DescribeNonJWT(f.Token); what != "" {
-				c.Warn("nothing was revoked: " + what)
-			}
-			return nil, ignoreInvalid(c, a, "unknown")
-		}
-		// A token whose kid names a compromised key version can never verify, so it needs no
-		// revocation. A token without a kid still does: the same secret may have been imported as
-		// another version.
-		if err != nil || t.version.State == keystate.Compromised && t.token.Header.KID != "" {
-			return nil, err // revoking a token that can never be valid succeeds without a write (RFC 7009, section 2.2)
-		}
-		a.Record.JTI, a.Record.KeyVersion = t.jti(), t.number()
-		if err := mayRevoke(c, issuer, t.claims.ClientID); err != nil {
-			return nil, err
-		}
-		c.Require(func(now *node.Call) error { return mayRevoke(now, issuer, t.claims.ClientID) })
-		exp := t.claims.Expires.Unix() + 1 // Unix drops any fraction of a second, so add 1 to cover the token's whole lifetime
-		id := i.entryOf(t.claims)
-		// Skip the write if the token has expired, or is already revoked for its whole lifetime. An
-		// existing revocation is not always enough: one made by jti has a caller-supplied expiry,
-		// which may be earlier than the token's.
-		revoked, _ := c.View.Issued(id)
-		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
-			return nil, nil
-		}
-		return &issuerstate.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []issuerstate.Revocation{{ID: id[:], Exp: min(exp, issuerstate.MaxCutOff)}}}, s.limitRevocation(c, i, t.claims.Subject, t.claims.ClientID)
+		return s.clientRevocation(c, a, i, f.Token)
 	})
 	return err
+}
+
+// clientRevocation returns the command that revokes the token which a client has sent, or nil if it needs none.
+func (s *Service) clientRevocation(c *node.Call, a *gate.Admission, i *IssuerView, text string) (state.Command, error) {
+	if i.key == nil {
+		return nil, fmt.Errorf("the issuer %s has no key", i.Name)
+	}
+	u, err := s.node.OpenKey(c, a.Pass(), pass.Verify, i.key.ID())
+	if err != nil {
+		return nil, err
+	}
+	defer u.Close()
+
+	text, err = i.JoinWrapped(c, text)
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(text))
+	if credential.IsGrantToken(text) {
+		return s.revokeFamily(c, a, i, text)
+	}
+
+	signed, err := s.signedPart(c, a, i, text)
+	if err != nil {
+		return nil, err
+	}
+	t, err := i.signedBy(u, signed)
+	if err != nil {
+		return nil, err
+	}
+
+	if t == nil {
+		if what := DescribeNonJWT(text); what != "" {
+			c.Warn("nothing was revoked: " + what)
+		}
+		return nil, ignoreInvalid(c, a, "unknown")
+	}
+	return s.revokeSigned(c, a, i, t)
+}
+
+// revokeSigned is the part of clientRevocation for a token that the issuer's key has signed.
+func (s *Service) revokeSigned(c *node.Call, a *gate.Admission, i *IssuerView, t *checkedToken) (state.Command, error) {
+	if err := i.checkRevocable(c, t.claims, errs.Unsupported); err != nil {
+		return nil, err
+	}
+	if t.neverVerifies() {
+		return nil, nil // RFC 7009, section 2.2
+	}
+
+	a.Record.JTI = t.jti()
+	a.Record.KeyVersion = t.number()
+	if err := requireMayRevoke(c, i.Name, t.claims.ClientID); err != nil {
+		return nil, err
+	}
+	if !i.needsRevocation(c, t.claims) {
+		return nil, nil
+	}
+
+	if err := s.limitRevocation(c, i, t.claims.Subject, t.claims.ClientID); err != nil {
+		return nil, err
+	}
+	return i.revokeCommand(i.tokenEntry(t.claims)), nil
+}
+
+// neverVerifies decides whether a token's key rules it out permanently, so that it needs no revocation (invariant 11:
+// anything that was marked as compromised stays that way). A suspended version may be reactivated. A token without a
+// kid may verify under another version, as which the same secret was imported.
+func (t *checkedToken) neverVerifies() bool {
+	namesVersion := t.token.Header.KID != ""
+	return namesVersion && t.version.State == keystate.Compromised
+}
+
+// needsRevocation decides whether revoking a token requires a write. An existing revocation is enough only if it lasts
+// as long as the token (invariant 11: anything that was revoked stays that way). A revocation by jti may not, because
+// its caller chose the expiry.
+func (i *IssuerView) needsRevocation(c *node.Call, claims *jose.Claims) bool {
+	exp := expiryOf(claims)
+	if expiredEverywhere(c, exp) {
+		return false
+	}
+
+	id := i.entryOf(claims)
+	revoked, _ := c.View.Issued(id)
+	keptUntil := c.View.KeptUntil(id) / int64(time.Second)
+	outlastsToken := keptUntil >= exp+jose.MaxLeeway
+	return !revoked || !outlastsToken
 }
 
 // ignoreInvalid lets the revocation of a text that is no token of the issuer succeed (RFC 7009, section
@@ -119,13 +155,24 @@ func (s *Service) signedPart(c *node.Call, a *gate.Admission, i *IssuerView, tex
 	return content, err
 }
 
-// mayRevoke returns errs.WrongClient for another client's token, unless the caller may revoke all
-// of the issuer's tokens.
-func mayRevoke(c *node.Call, issuer, clientID string) error {
-	if !issuedToCaller(c, clientID) && !c.Caller.Allow(revokePath(issuer), policy.Update) {
-		return errs.WrongClient
+// requireMayRevoke applies mayRevoke now, and again on the latest state (invariant 7: access is checked again at the
+// end of a request).
+func requireMayRevoke(c *node.Call, issuer, clientID string) error {
+	if err := mayRevoke(c, issuer, clientID); err != nil {
+		return err
 	}
+	c.Require(func(now *node.Call) error { return mayRevoke(now, issuer, clientID) })
 	return nil
+}
+
+// mayRevoke decides whether the caller may revoke a token that was issued to clientID. Another client's token needs the
+// permission to revoke all of the issuer's tokens (invariant 2: nothing happens without a policy check). Error:
+// errs.WrongClient.
+func mayRevoke(c *node.Call, issuer, clientID string) error {
+	if issuedToCaller(c, clientID) || c.Caller.Allow(revokePath(issuer), policy.Update) {
+		return nil
+	}
+	return errs.WrongClient
 }
 
 func revokePath(issuer string) string { return "jwt/revoke/" + issuer }

@@ -6,6 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -44,15 +45,23 @@ func (f *revokeItem) findGrant(r *revoker, it *RevokeRequest) {
 
 // findFamily builds the revocation for a code or a refresh token. Error: errs.BadRequest.
 func (f *revokeItem) findFamily(r *revoker, text string) error {
+	text, err := r.issuer.JoinWrapped(r.c, text)
+	if err != nil {
+		return err
+	}
 	t := r.issuer.OpenGrantToken(r.c, text)
 	if t == nil {
 		return errs.Errorf(errs.BadRequest, "this is not a code or a refresh token of the issuer %s, or it is damaged", r.issuer.Name)
 	}
 	f.audited.Claims = r.s.auditGrant(r.issuer, t.Subject, t.Client)
+
 	entry, family := r.issuer.familyEntry(r.c, t)
-	if f.out.Expired = family == nil; family != nil {
-		f.entry, f.id = entry, revocation.ID(entry.ID)
+	if family == nil {
+		f.out.Expired = true
+		return nil
 	}
+	f.entry = entry
+	f.id = revocation.ID(entry.ID)
 	return nil
 }
 
@@ -63,18 +72,32 @@ func (s *Service) revokeFamily(c *node.Call, a *gate.Admission, i *IssuerView, t
 	if t == nil {
 		return nil, ignoreInvalid(c, a, "unknown")
 	}
+
 	s.NoteFamily(a, i, t)
-	if err := mayRevoke(c, i.Name, t.Client); err != nil {
+	if err := requireMayRevoke(c, i.Name, t.Client); err != nil {
 		return nil, err
 	}
-	c.Require(func(now *node.Call) error { return mayRevoke(now, i.Name, t.Client) })
+
 	entry, family := i.familyEntry(c, t)
 	if family == nil {
 		return nil, nil
 	}
-	if c.Caller.Public && t.Generation == 0 && family.Generation != 0 {
-		// Codes stand in URLs, and so in histories and logs. Without its verifier, a used one proves nothing.
+	if !mayEndFamily(&c.Caller, t, family) {
 		return nil, ignoreInvalid(c, a, "used_code")
 	}
-	return &issuerstate.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []issuerstate.Revocation{entry}}, s.limitRevocation(c, i, t.Subject, t.Client)
+
+	if err := s.limitRevocation(c, i, t.Subject, t.Client); err != nil {
+		return nil, err
+	}
+	return i.revokeCommand(entry), nil
+}
+
+// mayEndFamily decides whether presenting a code or a refresh token is enough to end its login. Anyone can claim to be
+// a public client, and codes appear in URLs, and so in browser histories and logs. A used code therefore proves nothing
+// unless the caller has a credential too (invariant 2: nothing happens without a policy check).
+func mayEndFamily(caller *policy.Caller, t *credential.GrantToken, family *grant.Family) bool {
+	isCode := t.Generation == 0
+	redeemed := family.Generation != 0
+	usedCode := isCode && redeemed
+	return !usedCode || !caller.Public
 }

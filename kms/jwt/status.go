@@ -26,11 +26,11 @@ const OperationStatus = "jwt/status"
 
 // Examined is what the replicated state knows about a token.
 type Examined struct {
-	Status  wire.JWTStatus       // its state, and what the token says
-	Hashes  []string             // all that a record may have for it; none for a bare jti
-	Version *keystate.KeyVersion // the version that made its signature; nil if none did, or that cannot be checked
+	Status  wire.JWTStatus       // the token's state, and the claims that identify it
+	Hashes  []string             // every HMAC by which an audit record may name the token; empty for a lookup by jti
+	Version *keystate.KeyVersion // the version that signed the token; nil if none did, or if that can't be checked
 
-	// StateOf returns the state of the token with a jti, as far as the jti shows it.
+	// StateOf returns the state of the token with a jti. It can't see the revocation of a subject or an application.
 	StateOf func(jti string) string
 }
 
@@ -87,16 +87,14 @@ func checkStatusRequest(token, jti string) error {
 		return errs.Errorf(errs.BadRequest, "specify exactly one of 'token' and 'jti'")
 	case len(jti) > MaxRevokedName:
 		return errs.Errorf(errs.BadRequest, "'jti' must be at most %d bytes", MaxRevokedName)
-	case gate.LooksSecret(jti):
-		return errs.Errorf(errs.BadRequest, "'jti' looks like a token; send tokens as 'token', "+
-			"and if you pasted a credential by mistake, replace that credential")
 	case credential.IsGrantToken(token):
 		return errs.Errorf(errs.BadRequest,
 			"can't look up the status of a refresh token or an authorization code; send an access token")
 	}
-	return nil
+	return checkNotSecret(jti)
 }
 
+// stateOfJTI decides which state jwt/status reports for a jti. Signet stores no tokens, so that is never "active".
 func (i *IssuerView) stateOfJTI(c *node.Call, jti string) string {
 	switch found := i.revocationStatus(c.View, &revocation.Claims{JTI: jti}); {
 	case found.Revoked:
@@ -142,24 +140,40 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 	if slices.Contains(e.Hashes, "") {
 		return errs.Sealed
 	}
-	switch {
-	case reason == jose.ReasonNone:
-		e.Status.State = wire.JWTStateActive
-	case reason == jose.ReasonExpired:
-		e.Status.State = wire.JWTStateExpired
-	case reason == jose.ReasonRevoked:
-		e.Status.State = wire.JWTStateRevoked
-	case reason == jose.ReasonReplayed:
-		e.Status.State = wire.JWTStateUsed
-	case reason == jose.ReasonUnknownKey && signed == "": // encrypted to a key that only its recipient has
-		e.Status.State = wire.JWTStateUnknown
-	default:
-		e.Status.State, e.Status.Reason = wire.JWTStateInvalid, wire.JWTReason(reason)
-		if t.reason = reason; !w.issuer.Outbound {
-			w.hintAtVerdict(text, &t)
-		}
+
+	e.Status.State = stateOfToken(reason, signed != "")
+	if e.Status.State != wire.JWTStateInvalid {
+		return nil
+	}
+
+	e.Status.Reason = wire.JWTReason(reason)
+	if !w.issuer.Outbound {
+		t.reason = reason
+		w.hintAtVerdict(text, &t)
 	}
 	return nil
+}
+
+// stateOfToken decides which state jwt/status reports for the result of a verification. readable is false for an
+// encrypted token that Signet couldn't decrypt. A token is active only if no check rejected it (invariant 11: anything
+// that was revoked or marked as compromised stays that way).
+func stateOfToken(reason jose.Reason, readable bool) string {
+	switch reason {
+	case jose.ReasonNone:
+		return wire.JWTStateActive
+	case jose.ReasonExpired:
+		return wire.JWTStateExpired
+	case jose.ReasonRevoked:
+		return wire.JWTStateRevoked
+	case jose.ReasonReplayed:
+		return wire.JWTStateUsed
+	}
+
+	onlyRecipientHasKey := reason == jose.ReasonUnknownKey && !readable
+	if onlyRecipientHasKey {
+		return wire.JWTStateUnknown
+	}
+	return wire.JWTStateInvalid
 }
 
 // examineSigned returns the reason that verify would. Unlike verify, it also checks the signatures of

@@ -233,7 +233,7 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 		return jose.ReasonWrongType, nil
 	}
 
-	if reason := w.issuer.revoked(w.c, t.claims); reason != jose.ReasonNone {
+	if reason := w.issuer.revocationFactsOf(w.c.View, t.claims).reason(); reason != jose.ReasonNone {
 		return reason, nil
 	}
 	if t.compromised() {
