@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
@@ -19,15 +20,24 @@ func (s *Service) checkResponseIssuer(ctx context.Context, a *external.Attempt, 
 	if iss == "" || iss == a.Config.JWT.Issuer {
 		return true
 	}
+
 	provider, err := s.endpoints(ctx, s.Issuers.Get(a.Config.JWT))
-	switch {
-	case err != nil:
-		a.Fail("code", external.NoVerdict(errExchange), "%v", err)
-	case iss != provider.Issuer:
-		a.Fail("iss", refused("the response comes from another provider than the one where the login began, so its code was not used"),
+	return a.Report(checkSameProvider(iss, provider, err))
+}
+
+// checkSameProvider decides whether iss names the mount's provider. If its discovery document can't be fetched, the
+// code isn't sent either.
+func checkSameProvider(iss string, provider *keysource.Provider, fetchErr error) external.Check {
+	if fetchErr != nil {
+		return external.Failed("code", external.NoVerdict(errExchange), "%v", fetchErr)
+	}
+	if iss != provider.Issuer {
+		told := refused("the response comes from another provider than the one where the login began, " +
+			"so its code was not used")
+		return external.Failed("iss", told,
 			"the response has iss %.200q, and the mount's provider is %q", iss, provider.Issuer)
 	}
-	return !a.Failed()
+	return external.Passed("iss")
 }
 
 // warnOfSharedRedirectURI warns if a role shares a redirect URI with a role of another provider, so that only

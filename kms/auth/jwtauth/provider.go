@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -43,6 +44,32 @@ type redemption struct {
 
 	client      *outbound.Client
 	userinfoURL string
+}
+
+var errExchange = refused("Vault login failed. Error exchanging oidc code; the audit log has the cause.")
+
+// check decides whether the provider accepted the code. The client isn't told the cause of a failure, which may
+// describe the node's network.
+func (r *redemption) check() external.Check {
+	switch {
+	case r.err == nil:
+		return external.Passed("code")
+	case r.outage:
+		return external.Failed("code", external.NoVerdict(errExchange), "%v", r.err)
+	}
+	return external.Failed("code", errExchange, "%v", r.err)
+}
+
+// rejectsClient decides whether an error of the token endpoint is about the client's credentials, so that the code is
+// still unused (RFC 6749, section 5.2). Some providers also send status 401 for a bad code.
+func rejectsClient(status int, code string) bool {
+	switch code {
+	case "invalid_client":
+		return true
+	case "invalid_grant":
+		return false
+	}
+	return status == http.StatusUnauthorized
 }
 
 // errorCode matches what may be repeated of a provider's error. Its description could quote the code.
@@ -90,7 +117,7 @@ func (s *Service) redeem(ctx context.Context, source string, config *authstate.J
 		if resp.Status >= http.StatusInternalServerError {
 			return &redemption{err: err, outage: true}
 		}
-		if body.Error != "invalid_client" && (resp.Status != http.StatusUnauthorized || body.Error == "invalid_grant") {
+		if !rejectsClient(resp.Status, body.Error) {
 			break
 		}
 		err = fmt.Errorf("%w; check oidc_client_id and oidc_client_secret", err)

@@ -89,8 +89,7 @@ func (c claims) smallest(room int) []byte {
 }
 
 func errNoLongerAccepted(rule string) error {
-	return errs.Errorf(errs.TokenNotRenewable, "the JWT that you logged in with is no longer accepted: it fails the "+
-		"rule %q; log in again", rule)
+	return errs.Errorf(errs.TokenNotRenewable, "%v; log in again", external.NoLongerAccepted("JWT", rule))
 }
 
 // CheckRenewal implements auth.Renewer. The mount must still trust the issuer of the login, the role must
@@ -100,65 +99,117 @@ func errNoLongerAccepted(rule string) error {
 // A token without a proof passes. The write that narrows its role or mount makes it non-renewable instead;
 // see authstate.PutExternalRole.EndUnproven.
 func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Mount, t *authstate.Token) error {
-	a := &external.Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m)}
-	a.Role = c.View.ExternalRole(m.RoleName(t.Meta[authstate.LoginRole]))
-	switch {
-	case a.Role.Closed:
-		return errNoLongerAccepted("closed")
-	case len(t.Proof) == 0:
+	a := external.NewRenewal(c, m, t)
+	if !a.Report(external.CheckOpen(a.Role)) {
+		return errNoLongerAccepted(a.FailedRule())
+	}
+	if len(t.Proof) == 0 {
 		return nil
 	}
-	var p proof
-	unreadable := json.Unmarshal(t.Proof.Reveal(), &p)
-	kept, err := parseClaims([]byte(p.Claims))
-	if a.Config == nil || unreadable != nil || err != nil {
+
+	p, kept, readable := readProof(t.Proof.Reveal())
+	if !readable || a.Config == nil {
 		return errs.Errorf(errs.TokenNotRenewable, "the token can't be renewed because the claims from its login "+
 			"cannot be checked; log in again")
 	}
-	config := a.Config.JWT.For(kept.text("iss"))
-	switch {
-	case config == nil || p.Issuer != config.IssuerName():
-		return errNoLongerAccepted("bound_issuer")
-	case a.Role.JWT.OIDC != (p.Client != ""):
-		return errNoLongerAccepted("role_type")
-	case a.Role.JWT.OIDC && p.Client != a.Config.JWT.ClientID:
-		return errNoLongerAccepted("oidc_client_id")
+
+	iss := kept.text("iss")
+	if rule := p.brokenTrust(a.Config.JWT, a.Role.JWT, iss); rule != "" {
+		return errNoLongerAccepted(rule)
 	}
-	// Unchanged bindings need no check, so a claim that was too large to keep matters only after a change.
-	if rule := a.Role.JWT; p.Rule != ruleDigest(rule) {
-		v := &verification{Attempt: a, role: rule, rule: s.rules.Get(rule, compile), claims: kept}
-		v.checkSubject()
-		v.checkAudience()
-		if v.checkBoundClaims(); a.Failed() {
-			return errNoLongerAccepted(a.FailedRule())
-		}
+	if rule := p.brokenBinding(s.newApplicant(a.Role.JWT, kept)); rule != "" {
+		return errNoLongerAccepted(rule)
 	}
-	// The other reasons to reject a login, such as a key that was destroyed on schedule, withdraw nobody's access.
+
 	cred := jwt.Credential{Token: &jose.Token{Payload: []byte(p.Claims)}, Signer: p.Signer.Key}
-	if reason, _ := jwt.CheckLogin(c, cred); reason == jose.ReasonRevoked || reason == jose.ReasonKeyCompromised {
+	if reason, _ := jwt.CheckLogin(c, cred); endsRenewals(reason) {
 		return errNoLongerAccepted(string(reason))
 	}
-	return s.checkSigner(ctx, a.Config.JWT, kept.text("iss"), &p)
+	return s.checkSigner(ctx, a.Config.JWT, iss, p)
 }
 
-// checkSigner requires that the mount still accepts the login's algorithm. If an operator has changed the mount's
-// keys or key URLs since, it must also still have the login's key. An issuer that merely rotates its keys ends no renewals.
+// readProof decodes a stored proof and the claims in it.
+func readProof(stored []byte) (p *proof, kept claims, readable bool) {
+	p = &proof{}
+	if json.Unmarshal(stored, p) != nil {
+		return nil, nil, false
+	}
+	kept, err := parseClaims([]byte(p.Claims))
+	return p, kept, err == nil
+}
+
+// brokenTrust decides whether the mount and the role still accept logins of this kind from this issuer. It returns the
+// first rule that they fail, or "" (invariant 2: nothing happens without a policy check).
+func (p *proof) brokenTrust(config *authstate.JWTConfig, role *authstate.JWTRule, iss string) string {
+	forIssuer := config.For(iss)
+	issuerTrusted := forIssuer != nil && forIssuer.IssuerName() == p.Issuer
+	throughProvider := p.Client != ""
+
+	switch {
+	case !issuerTrusted:
+		return "bound_issuer"
+	case throughProvider != role.OIDC:
+		return "role_type"
+	case throughProvider && p.Client != config.ClientID:
+		return "oidc_client_id"
+	}
+	return ""
+}
+
+// brokenBinding decides whether the role still accepts the login's claims. It returns the first rule that they fail,
+// or "" (invariant 2: nothing happens without a policy check). Unchanged bindings aren't checked, so a claim that was
+// too large to keep matters only after a change.
+func (p *proof) brokenBinding(login applicant) string {
+	if p.Rule == ruleDigest(login.role) {
+		return ""
+	}
+
+	checks := slices.Concat(login.checkSubject(), login.checkAudience(), login.checkBoundClaims())
+	if failed := external.FirstFailure(checks); failed != nil {
+		return failed.Rule
+	}
+	return ""
+}
+
+// endsRenewals decides whether a reason of jwt.CheckLogin also applies to earlier logins (invariant 11: anything that
+// was revoked or marked as compromised stays that way). The other reasons, such as a key that was destroyed on
+// schedule, withdraw nobody's access.
+func endsRenewals(reason jose.Reason) bool {
+	return reason == jose.ReasonRevoked || reason == jose.ReasonKeyCompromised
+}
+
+// algorithmAccepted decides whether the mount still accepts the algorithm that signed the login's JWT.
+func (p *proof) algorithmAccepted(config *authstate.JWTConfig) bool {
+	return len(config.Algs) == 0 || keysource.Lists(config.Algs, p.Signer.Alg)
+}
+
+// keySourcesChanged decides whether a renewal must look for the login's key. That is so only if an operator has changed
+// the keys or key URLs of iss, which the mount must trust. An issuer that merely rotates its keys ends no renewals.
+func (p *proof) keySourcesChanged(config *authstate.JWTConfig, iss string) bool {
+	return p.Keys != digestOf(config.For(iss).KeySources())
+}
+
+// checkSigner requires that the mount would still accept the login's signature.
 func (s *Service) checkSigner(ctx context.Context, config *authstate.JWTConfig, iss string, p *proof) error {
-	if len(config.Algs) != 0 && !keysource.Lists(config.Algs, p.Signer.Alg) {
+	if !p.algorithmAccepted(config) {
 		return errNoLongerAccepted("jwt_supported_algs")
 	}
-	if p.Keys == digestOf(config.For(iss).KeySources()) {
+	if !p.keySourcesChanged(config, iss) {
 		return nil
 	}
-	i := s.Issuers.Get(config)
-	has, err := false, i.Err
+
+	source := s.Issuers.Get(config)
+	var hasKey bool
+	err := source.Err
 	if err == nil {
-		has, err = i.Keys.For(iss).Has(ctx, p.Signer.Key)
+		hasKey, err = source.Keys.For(iss).Has(ctx, p.Signer.Key)
 	}
-	switch {
-	case err != nil:
-		return errs.Errorf(errs.Busy, "the issuer's keys could not be fetched from their new source; the token keeps its TTL, so try again shortly")
-	case !has:
+
+	if err != nil {
+		return errs.Errorf(errs.Busy, "the issuer's keys could not be fetched from their new source; "+
+			"the token keeps its TTL, so try again shortly")
+	}
+	if !hasKey {
 		return errNoLongerAccepted("signature")
 	}
 	return nil

@@ -5,11 +5,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"time"
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 )
+
+// addUserinfo adds the provider's claims to those of the ID token. As in Vault, UserInfo wins over the ID token, and a
+// login continues without it.
+func (s *Service) addUserinfo(ctx context.Context, r *redemption, v *verification) {
+	info, err := s.userinfo(ctx, r, v)
+	if err != nil {
+		v.remark = "; userinfo was not used: " + err.Error()
+		v.Call.Warn("the provider's userinfo could not be used, so only the ID token's claims were checked")
+		return
+	}
+	maps.Copy(v.claims, info)
+}
 
 // userinfo returns the provider's claims about the subject of the ID token that v has verified, or none if the
 // provider has no such endpoint (OpenID Connect Core 1.0, section 5.3).
@@ -64,22 +78,35 @@ func (s *Service) signedUserinfo(ctx context.Context, text string, v *verificati
 		return nil, fmt.Errorf("its payload %w", err)
 	}
 
-	exp, goodExp := info.date("exp")
-	now := float64(v.Call.OutsideNow().UnixNano()) / 1e9
-	expired := exp != 0 && now-leeway(v.role.ClockSkew, defaultSkew) > exp
-	switch client := (bound{texts: []string{v.Config.JWT.ClientID}}); {
-	case v.Call.View.KeyCompromised(signer):
+	if v.Call.View.KeyCompromised(signer) {
 		return nil, errors.New("the key that signed it is compromised")
-	case info.text("iss") != v.claims.text("iss"):
-		return nil, fmt.Errorf("it has the iss %s, which is not that of the ID token", show(info["iss"]))
-	case !client.matches(info["aud"], false):
-		return nil, fmt.Errorf("it has the aud %s, which lacks oidc_client_id", show(info["aud"]))
-	case !goodExp || expired:
-		return nil, fmt.Errorf("it has the exp %s, which is not in the future", show(info["exp"]))
 	}
+	if err := v.checkSignedUserinfo(info, v.Config.JWT.ClientID, v.Call.OutsideNow()); err != nil {
+		return nil, err
+	}
+
 	// These claims describe the response. Renewals need those of the ID token, to check for its revocation.
 	for _, name := range []string{"aud", "exp", "iat", "jti", "nbf"} {
 		delete(info, name)
 	}
 	return info, nil
+}
+
+// checkSignedUserinfo decides whether a UserInfo response with a valid signature is from the ID token's issuer, is for
+// this client, and is current. Its claims can satisfy the role, so it must not be just any JWT that the provider has
+// signed (invariant 2: nothing happens without a policy check).
+func (p *applicant) checkSignedUserinfo(info claims, client string, now time.Time) error {
+	forClient := bound{texts: []string{client}}.matches(info["aud"], false)
+	exp, goodExp := info.date("exp")
+	expired := exp != 0 && unixSeconds(now)-p.skew() > exp
+
+	switch {
+	case info.text("iss") != p.claims.text("iss"):
+		return fmt.Errorf("it has the iss %s, which is not that of the ID token", show(info["iss"]))
+	case !forClient:
+		return fmt.Errorf("it has the aud %s, which lacks oidc_client_id", show(info["aud"]))
+	case !goodExp || expired:
+		return fmt.Errorf("it has the exp %s, which is not in the future", show(info["exp"]))
+	}
+	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/auth/external"
@@ -17,140 +16,144 @@ import (
 // roleKey is the key of the role's name in a token's metadata.
 const roleKey = "role"
 
-// Vault's defaults, in seconds.
-const (
-	defaultSkew   = 60
-	defaultLeeway = 150
-)
-
-// verification checks the claims of one token against the role of its attempt.
+// verification checks one token against the role of its attempt.
 type verification struct {
 	*external.Attempt
+	applicant
 	config *authstate.JWTConfig // the mount's settings for the token's issuer; nil if it doesn't trust that issuer
-	role   *authstate.JWTRule
-	rule   *rule
 	token  *jose.Token
 	signer []byte // public key that verified the token, as SPKI DER
-	claims claims
-	remark string // follows the detail of a missing claim
 }
 
 func invalidToken(why string) error { return refused("error validating token: %s", why) }
 
-// verifyToken checks a token's form, signature, issuer and revocation. It returns nil if no further check is of
+func unverifiedToken(why string) error {
+	return invalidToken("error verifying token signature: " + why)
+}
+
+var (
+	// errNoKnownKey is the same for an unknown issuer, a wrong algorithm, and a wrong signature, so that a client
+	// without a valid token can't tell them apart.
+	errNoKnownKey = unverifiedToken("no known key successfully validated the token signature")
+	errIssuer     = invalidToken("invalid issuer (iss) claim")
+)
+
+// verifyToken checks a token's form, signature, issuer, and revocation. It returns nil if no further check is of
 // use: for a login after a bad signature, and for an explanation only if there are no claims.
 func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text string) *verification {
-	const unverified = "error verifying token signature: "
-	v := &verification{Attempt: a, role: a.Role.JWT, rule: s.rules.Get(a.Role.JWT, compile)}
-	token, err := jose.Parse(text)
-	if err == nil {
-		v.token = token
-		v.claims, err = parseClaims(token.Payload)
-	}
-	if err != nil {
-		why := cmp.Or(jose.ExceededLimit(text), "the token is not a well-formed signed JWT")
-		a.Fail("jwt", invalidToken(unverified+why), "the token is not a signed JWT with a JSON object of claims: %v", err)
+	token, unverified, form := parseToken(text)
+	if form.Err != nil {
+		a.Report(form)
 		return nil
 	}
+	v := &verification{Attempt: a, applicant: s.newApplicant(a.Role.JWT, unverified), token: token}
+
 	// The unverified iss only selects the keys, which must then verify the token.
-	const told = unverified + "no known key successfully validated the token signature"
 	iss := v.claims.text("iss")
-	if v.config = a.Config.JWT.For(iss); v.config == nil {
-		a.Fail("bound_issuer", invalidToken(told), "the token has %s, and the mount wants one of %q",
-			show(v.claims["iss"]), a.Config.JWT.PairIssuers())
+	v.config = a.Config.JWT.For(iss)
+	if v.config == nil {
+		a.Fail("bound_issuer", errNoKnownKey,
+			"the token has %s, and the mount wants one of %q", show(v.claims["iss"]), a.Config.JWT.PairIssuers())
 		if !a.Explain {
 			return nil
 		}
 		return v
 	}
-	i, want := s.Issuers.Get(a.Config.JWT), v.config.Issuer
-	if err = i.Err; err == nil {
-		v.signer, err = i.Keys.For(iss).Signer(ctx, a.Call.CPU(), token)
+
+	source := s.Issuers.Get(a.Config.JWT)
+	err := source.Err
+	if err == nil {
+		v.signer, err = source.Keys.For(iss).Signer(ctx, a.Call.CPU(), token)
 	}
-	unavailable := i.Err != nil || errors.Is(err, keysource.ErrUnavailable)
-	switch {
-	case err == nil:
-		a.Pass("signature")
-	case fairshare.Rejected(err):
+	if fairshare.Rejected(err) {
 		a.Abort(err)
 		return nil
-	case unavailable:
-		a.Fail("keys", external.NoVerdict(invalidToken(unverified+"the issuer's keys could not be fetched")), "%v", err)
-	case errors.Is(err, keysource.ErrAlg):
-		a.Fail("jwt_supported_algs", invalidToken(told), "%v", err)
-	default:
-		a.Fail("signature", invalidToken(told), "%v; the token says that its issuer is %s", err, show(v.claims["iss"]))
 	}
-	if err != nil && !a.Explain {
+
+	keysUnavailable := source.Err != nil || errors.Is(err, keysource.ErrUnavailable)
+	signed := a.Report(checkSignature(v.claims, err, keysUnavailable))
+	if !signed && !a.Explain {
 		return nil
 	}
-	if want == "" && unavailable {
-		return v // only discovery knows the issuer's name
+
+	want, known := v.expectedIssuer(ctx, source, keysUnavailable)
+	if !known {
+		return v
 	}
-	if want == "" {
-		provider, err := i.Keys.Provider(ctx)
-		if provider == nil {
-			a.Fail("keys", external.NoVerdict(invalidToken("invalid issuer (iss) claim")), "%v", err)
-			return v
-		}
-		want = provider.Issuer
-	}
-	if iss != want {
-		a.Fail("bound_issuer", invalidToken("invalid issuer (iss) claim"), "the token has %s, and the mount wants %q", show(v.claims["iss"]), want)
-	} else {
-		a.Pass("bound_issuer")
-	}
-	if v.signer != nil { // an explanation must not tell whether a forged token would count as revoked
-		if reason, why := jwt.CheckLogin(a.Call, jwt.Credential{Token: token, Signer: v.signer, FromProvider: v.role.OIDC}); reason != jose.ReasonNone {
-			a.Fail(string(reason), invalidToken(why), "%s", why)
-		}
-	}
+	a.Report(checkIssuer(v.claims, want))
+	a.Report(v.checkWithdrawn()...)
 	return v
 }
 
-// leeway resolves a role's setting, in which 0 is the default and a negative value none.
-func leeway(setting, byDefault int64) float64 { return float64(max(0, cmp.Or(setting, byDefault))) }
+// parseToken decides whether text is a signed JWT with a JSON object of claims. It doesn't verify the signature.
+func parseToken(text string) (token *jose.Token, unverified claims, _ external.Check) {
+	token, err := jose.Parse(text)
+	if err == nil {
+		unverified, err = parseClaims(token.Payload)
+	}
+	if err != nil {
+		why := cmp.Or(jose.ExceededLimit(text), "the token is not a well-formed signed JWT")
+		return nil, nil, external.Failed("jwt", unverifiedToken(why),
+			"the token is not a signed JWT with a JSON object of claims: %v", err)
+	}
+	return token, unverified, external.Passed("jwt")
+}
 
-func formatDate(unix float64) string { return time.Unix(int64(unix), 0).UTC().Format(time.RFC3339) }
+// checkSignature decides what the result of verifying a signature means for a login. Every error rejects the token
+// (invariant 2: nothing happens without a policy check), but an outage isn't reported as the token's fault.
+func checkSignature(unverified claims, err error, keysUnavailable bool) external.Check {
+	switch {
+	case err == nil:
+		return external.Passed("signature")
+	case keysUnavailable:
+		told := external.NoVerdict(unverifiedToken("the issuer's keys could not be fetched"))
+		return external.Failed("keys", told, "%v", err)
+	case errors.Is(err, keysource.ErrAlg):
+		return external.Failed("jwt_supported_algs", errNoKnownKey, "%v", err)
+	}
+	return external.Failed("signature", errNoKnownKey,
+		"%v; the token says that its issuer is %s", err, show(unverified["iss"]))
+}
 
-// checkDates follows Vault: a token without exp lasts for expiration_leeway, and one without nbf and iat
-// begins not_before_leeway before its exp.
-func (v *verification) checkDates() {
-	exp, goodExp := v.claims.date("exp")
-	nbf, goodNbf := v.claims.date("nbf")
-	iat, goodIat := v.claims.date("iat")
-	switch {
-	case !goodExp || !goodIat || !goodNbf && string(v.claims["nbf"]) != "0": // Keycloak has written nbf 0 for none
-		v.Fail("exp", invalidToken("exp, nbf or iat is not a number of seconds since 1970"),
-			"the token has exp %s, nbf %s and iat %s", show(v.claims["exp"]), show(v.claims["nbf"]), show(v.claims["iat"]))
-		return
-	case exp == 0 && nbf == 0 && iat == 0:
-		v.Fail("exp", invalidToken("no issued at (iat), not before (nbf), or expiration time (exp) claims in token"), "the token has none of exp, nbf and iat")
-		return
-	case v.role.OIDC && (exp == 0 || iat == 0):
-		v.Fail("exp", invalidToken("an ID token needs exp and iat"), "the token lacks exp or iat")
-		return
+// expectedIssuer returns bound_issuer, or else the issuer in the discovery document. If it returns false, the
+// attempt has failed.
+func (v *verification) expectedIssuer(ctx context.Context, source *issuer, keysUnavailable bool) (string, bool) {
+	if v.config.Issuer != "" {
+		return v.config.Issuer, true
 	}
-	now, skew := float64(v.Call.OutsideNow().UnixNano())/1e9, leeway(v.role.ClockSkew, defaultSkew)
-	const detail = "the token is valid %s %s%s; the time is %s, and clock_skew_leeway %.0f s"
-	var endsBy, beginsBy string
-	if exp == 0 {
-		exp, endsBy = max(iat, nbf)+leeway(v.role.ExpirationLeeway, defaultLeeway), " (by expiration_leeway, since it has no exp)"
+	if keysUnavailable { // checkSignature has reported the outage
+		return "", false
 	}
-	if nbf = cmp.Or(nbf, iat); nbf == 0 {
-		nbf, beginsBy = exp-leeway(v.role.NotBeforeLeeway, defaultLeeway), " (by not_before_leeway, since it has neither nbf nor iat)"
+
+	provider, err := source.Keys.Provider(ctx)
+	if provider == nil {
+		v.Fail("keys", external.NoVerdict(errIssuer), "%v", err)
+		return "", false
 	}
-	switch {
-	case now+skew < nbf:
-		v.Fail("nbf", invalidToken("invalid not before (nbf) claim: token not yet valid"), detail, "from", formatDate(nbf), beginsBy, formatDate(now), skew)
-	case now+skew < iat:
-		v.Fail("nbf", invalidToken("invalid issued at (iat) claim: token issued in the future"), detail, "from", formatDate(iat), " (iat)", formatDate(now), skew)
-	default:
-		v.Pass("nbf")
+	return provider.Issuer, true
+}
+
+// checkIssuer decides whether the token comes from the mount's issuer. A valid signature isn't enough, because a
+// provider may sign for all of its tenants with the same keys (invariant 2: nothing happens without a policy check).
+func checkIssuer(c claims, want string) external.Check {
+	if c.text("iss") != want {
+		return external.Failed("bound_issuer", errIssuer,
+			"the token has %s, and the mount wants %q", show(c["iss"]), want)
 	}
-	if now-skew > exp {
-		v.Fail("exp", invalidToken("invalid expiration time (exp) claim: token is expired"), detail, "until", formatDate(exp), endsBy, formatDate(now), skew)
-	} else {
-		v.Pass("exp")
+	return external.Passed("bound_issuer")
+}
+
+// checkWithdrawn applies jwt.CheckLogin (invariant 11: anything that was revoked or marked as compromised stays that
+// way). It skips a token without a valid signature, so that an explanation can't tell whether a forged token would
+// count as revoked.
+func (v *verification) checkWithdrawn() []external.Check {
+	if v.signer == nil {
+		return nil
 	}
+
+	reason, why := jwt.CheckLogin(v.Call, jwt.Credential{Token: v.token, Signer: v.signer, FromProvider: v.role.OIDC})
+	if reason == jose.ReasonNone {
+		return nil
+	}
+	return one(external.Failed(string(reason), invalidToken(why), "%s", why))
 }
