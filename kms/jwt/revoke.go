@@ -182,6 +182,9 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	if err := r.issuer.checkEmptySubject(r.c, it); err != nil {
 		return err
 	}
+	if err := checkIssuedBefore(it.IssuedBefore, wallSeconds(r.c)); err != nil {
+		return err
+	}
 
 	switch target {
 	case targetToken:
@@ -200,9 +203,6 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		r.named = append(r.named, it.ClientID)
 	}
 
-	if err := checkIssuedBefore(it.IssuedBefore, wallSeconds(r.c)); err != nil {
-		return err
-	}
 	if r.issuer.foreign != nil && len(f.entry.ID) != 0 {
 		f.spread(r.issuer.foreign, it)
 	}

@@ -268,3 +268,30 @@ func TestTokensOfASuspendedVersionAreRevoked(t *testing.T) {
 		t.Fatal("a token of a destroyed version was recognized")
 	}
 }
+
+func TestRejectedItemIsNotReportedAsRevoked(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	items := []jwt.RevokeRequest{
+		{ClientID: "rejected", IssuedBefore: time.Now().Add(24 * time.Hour).Unix()},
+		{ClientID: "accepted"},
+	}
+
+	c := n.RootCall("jwt/revoke/acme")
+	out, err := n.JWT.Revoke(t.Context(), c, "acme", items, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !errors.Is(out[0].Err, errs.BadRequest) {
+		t.Errorf("the first item has the error %v, want %v", out[0].Err, errs.BadRequest)
+	}
+
+	warnings := strings.Join(c.Warned(errs.Normal), "\n")
+	if !strings.Contains(warnings, "accepted") {
+		t.Errorf("no warning names the unknown application that was revoked: %q", warnings)
+	}
+	if strings.Contains(warnings, "rejected") {
+		t.Errorf("a warning says that the rejected item was revoked: %q", warnings)
+	}
+}
