@@ -127,7 +127,7 @@ func (i *IssuerView) needsRevocation(c *node.Call, claims *jose.Claims) bool {
 
 	id := i.entryOf(claims)
 	revoked, _ := c.View.Issued(id)
-	keptUntil := c.View.KeptUntil(id) / int64(time.Second)
+	keptUntil := (c.View.KeptUntil(id) - c.View.Ahead) / int64(time.Second) // by the wall clock, like exp
 	outlastsToken := keptUntil >= exp+jose.MaxLeeway
 	return !revoked || !outlastsToken
 }

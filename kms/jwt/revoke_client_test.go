@@ -177,3 +177,39 @@ func TestRevocationByAClient(t *testing.T) {
 		t.Errorf("an operator: %v", err)
 	}
 }
+
+// The cluster's time is ahead after a wrong clock. A short revocation must not then seem to outlast the token.
+func TestClientExtendsAShortRevocationWhileTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{"ttl":3600,"max_ttl":3600}`)
+	n.AdvanceTime(365 * 24 * time.Hour)
+
+	issued, err := n.Issue("acme", kmstest.Subject("user:1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	token, err := jose.Parse(string(issued.Token))
+	if err != nil {
+		t.Fatal(err)
+	}
+	claims, err := jose.ParseClaims(token.Payload)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	mustRevoke(n, "acme", jwt.RevokeRequest{JTI: claims.JTI, Expires: claims.IssuedAt.Unix() + 600})
+	if err := revokedByClient(n, string(issued.Token)); err != nil {
+		t.Fatal(err)
+	}
+
+	view := n.Core.Replica.View()
+	issuer, err := jwt.FindIssuer(view, "acme")
+	if err != nil {
+		t.Fatal(err)
+	}
+	keptUntil := time.Unix(0, view.KeptUntil(issuer.EntryOfJTI(claims.JTI))-view.Ahead)
+	if expiry := time.Unix(claims.Expires.Unix(), 0); keptUntil.Before(expiry) {
+		t.Errorf("the revocation is kept until %v, but the token is valid until %v", keptUntil, expiry)
+	}
+}
