@@ -1,16 +1,15 @@
-// Package jwt issues, verifies and revokes JSON Web Tokens. It manages issuers, each with an iss
-// value and a rotating signing key, and their profiles, which restrict the claims that callers may
-// request. It also builds each issuer's JWKS and discovery documents. An issuer can import the key
-// of a former signer: the system that signed its tokens before Signet.
+// Package jwt issues, verifies, and revokes JSON Web Tokens. An issuer has an iss value and a rotating signing key, and
+// its profiles restrict the claims that callers may request. The package also builds each issuer's JWKS and discovery
+// documents. An issuer can import the key of a former signer, which is the system that signed its tokens before Signet.
 //
-// It does not store the tokens that it issues, and uses private keys only through the keyring.
-// Token formats are in client/jose, and claim rules in kms/profile. Clients, grants and the token
-// endpoint are in kms/oauth, which signs through a [Signer]. Tokens for Signet's own API are in
-// kms/auth. Whether a token was issued here is for kms/audit/provenance, which starts from [Service.Examine].
+// It doesn't store the tokens that it issues, and uses private keys only through the keyring. Token formats are in
+// client/jose, and claim rules in kms/profile. Clients, grants, and the token endpoint are in kms/oauth, which signs
+// through a [Signer]. Tokens for Signet's own API are in kms/auth. Package kms/audit/provenance finds out whether this
+// cluster issued a token, starting from [Service.Examine].
 //
-// Its invariants are that an issuer's key signs only claims that a profile allows, and that once a
-// revocation returns, no new request sees the token as active.
+// It keeps two invariants. An issuer's key signs only claims that a profile allows. Once a revocation returns, no new
+// request sees the token as active.
 //
-// Start reading at [Service.Sign] and [Service.Verify]. The checks that reject a token are in
-// signature.go and verify.go. DESIGN.md explains the trade-offs.
+// Start reading at [Service.Sign], [Service.Verify], and [Service.Revoke]. The checks that reject a token are in
+// signature.go, verify.go, and revocation_status.go. DESIGN.md explains the trade-offs.
 package jwt

@@ -1,10 +1,13 @@
-// Package jwtauth implements the auth methods jwt and oidc, which differ only in their name. A role of
-// the type jwt takes a JWT from the client, and one of the type oidc sends a person to an OpenID provider.
+// Package jwtauth implements the jwt and oidc auth methods, which differ only in their name. With a role of the type
+// jwt, the client presents a JWT. With a role of the type oidc, a person logs in at an OpenID provider.
 //
-// It stores nothing itself and issues no token; see package external. A JWT, a code, a state and the
-// client secret never reach an error or an audit record.
+// It doesn't store anything or issue tokens; package external does both. It never puts a JWT, an authorization code,
+// a state, or the client secret into an error or an audit record.
 //
-// No claim counts before the signature is verified. The issuer is always bound, and so is the audience.
+// Its invariant is that a login needs a valid signature, the mount's issuer, and an expected audience. Before the
+// signature is verified, iss only selects the keys, and no other claim is used.
 //
-// Start reading at [Service.Login], then [Service.AuthURL]. DESIGN.md has the trade-offs.
+// Start reading at [Service.Login], then [Service.AuthURL], [Service.Callback], and [Service.CheckRenewal]. A role's
+// rules are in bindings.go and dates.go, and those of a person's login in oidc_flow.go. DESIGN.md explains the
+// trade-offs.
 package jwtauth
