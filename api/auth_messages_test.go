@@ -127,6 +127,7 @@ func TestOverriddenAuthSettingsGetAWarning(t *testing.T) {
 	root.Post(tokenRole+"d", `{"allowed_policies":"team-*"}`).
 		WantError(400, wire.BadRequest, "allowed_policies").
 		WantMessage("a pattern belongs in allowed_policies_glob")
+	root.Post(tokenRole+"slash", `{"allowed_policies_glob":"dev/*"}`).WantMessage(`"dev/*"`)
 	root.Post(tokenRole+"d", `{"token_num_uses":2,"token_type":"service","renewable":false}`).
 		WantStatus(204).
 		WantNoWarnings()

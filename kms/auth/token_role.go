@@ -144,6 +144,7 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 func canonicalGlob(glob string) (string, error) {
 	// Replacing each '*' with a letter must give a valid name. This also allows a lone "*".
 	if _, err := policy.CanonicalName(strings.ReplaceAll(glob, "*", "x")); err != nil {
+		_, err = policy.CanonicalName(glob) // this error quotes what the user wrote
 		return "", fmt.Errorf("a pattern must be a policy name with optional '*' wildcards: %w", err)
 	}
 	return strings.ToLower(strings.Trim(glob, " \t\r\n\v\f")), nil
