@@ -307,7 +307,7 @@ func (c *Call) Authority() []byte {
 // Rights returns the revision of the policies that authorized the call. A write carries it in
 // state.Numbered, so that the state machine can detect a policy change in the meantime.
 func (c *Call) Rights() uint64 {
-	if c.Token == nil || c.authView.Membership.Level < feature.ExhaustedTokens {
+	if c.Token == nil || c.authView.Membership.Level < feature.PolicyIndex {
 		return 0
 	}
 	return c.authView.Rights(c.Token)

@@ -19,7 +19,7 @@ const (
 const (
 	// Basis introduced stored.Basis, with which a command detects a concurrent change.
 	Basis uint64 = 2
-	// PolicyIndex records the log index at which each policy was written.
+	// PolicyIndex records the log index at which each policy was written, and introduced Numbered.Rights.
 	PolicyIndex uint64 = 2
 	// StoredAsWritten stores policies and roles, including a role's token type, exactly as the client sent them. At
 	// lower levels, they are converted to a form that older nodes understand.
