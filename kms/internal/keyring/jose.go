@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"crypto"
 	"crypto/hmac"
 	"slices"
 
@@ -138,10 +139,10 @@ func (x *secret) joseMAC(alg jose.Alg, o Options, input []byte) ([]byte, error) 
 // JOSEOptions returns the signing options for a known algorithm.
 func JOSEOptions(alg jose.Alg) Options {
 	o := Options{JWS: true, Salt: SaltHash, PKCS1v15: alg.Kty() == jose.KtyRSA && !alg.PSS()}
-	switch alg {
-	case jose.ES384, jose.RS384, jose.PS384, jose.HS384:
+	switch alg.Hash() {
+	case crypto.SHA384:
 		o.Hash = SHA384
-	case jose.ES512, jose.RS512, jose.PS512, jose.HS512:
+	case crypto.SHA512:
 		o.Hash = SHA512
 	}
 	return o

@@ -194,3 +194,17 @@ func TestKeyTypesThatAreUnknownGetNoDefault(t *testing.T) {
 		}
 	}
 }
+
+// A signature with the wrong hash would verify in Signet, but nowhere else.
+func TestKeyTypesSignWithTheHashOfTheirAlgs(t *testing.T) {
+	t.Parallel()
+	for _, alg := range jose.Algs() {
+		want := alg.Hash()
+		if want == 0 {
+			continue // the algorithm signs the message itself
+		}
+		if got := JOSEOptions(alg).Hash.std(); got != want {
+			t.Errorf("%s signs with %v, want %v", alg, got, want)
+		}
+	}
+}
