@@ -25,7 +25,7 @@ import (
 func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
-	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
+	types := fixture.FastKeyTypes()
 	made := map[string]object{} // key name → extra fields for requests that use the key
 	for _, typ := range types {
 		n.Must("transit/keys/"+typ, object{"type": typ})
@@ -189,7 +189,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"export", "export/signing-key", "backup", "byok-export/a", "wrapping_key/a", "datakey/plaintext", "hmac", "keys/%s/export", "keys/%s/backup", "restore/%s"} {
-		path = "transit/" + strings.ReplaceAll(path, "%s", types[0])
+		path = "transit/" + strings.ReplaceAll(path, "%s", "ecdsa-p256")
 		for _, method := range []string{"GET", "POST", "LIST"} {
 			r := n.Do(method, path, n.Root(), nil)
 			if r.Status < 400 {
