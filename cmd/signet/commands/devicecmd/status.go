@@ -16,7 +16,8 @@ const howToConfigure = "add a device block to each node's configuration, and res
 
 // NewCommand returns "signet device".
 func NewCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("device", "check the devices that store signing keys, such as HSMs", newStatusCommand(c), newKeysCommand(c))
+	return cli.Group("device", "check the devices that store signing keys, such as HSMs",
+		newStatusCommand(c), newKeysCommand(c))
 }
 
 func newStatusCommand(c *cli.Env) *cobra.Command {
