@@ -35,6 +35,7 @@ func TestFailureIsHeldBackWhileAFollowerIsAway(t *testing.T) {
 			c.publishMemberList()
 			c.join(1)
 			closeStore(t, c.stores[1])
+			awaitFailedHeartbeat(t, leader)
 			out, failed := leader.transport.(*transport), make(chan error, 2)
 			go func() {
 				failed <- out.AppendEntries("node1", "node1", &raft.AppendEntriesRequest{Term: leader.Term(), PrevLogEntry: 1}, new(raft.AppendEntriesResponse))
@@ -52,4 +53,21 @@ func TestFailureIsHeldBackWhileAFollowerIsAway(t *testing.T) {
 			poll.Eventually(t, "raft sees both failures", func() bool { return len(failed) == 2 })
 		})
 	}
+}
+
+// awaitFailedHeartbeat returns once the leader has counted the last heartbeat that its only follower answered. Counted
+// later, that answer would look like the follower's return.
+func awaitFailedHeartbeat(t *testing.T, leader *Store) {
+	t.Helper()
+	failures := make(chan raft.Observation, 1)
+	observer := raft.NewObserver(failures, false, func(o *raft.Observation) bool {
+		_, failed := o.Data.(raft.FailedHeartbeatObservation)
+		return failed
+	})
+
+	r := leader.raft.Load()
+	r.RegisterObserver(observer)
+	defer r.DeregisterObserver(observer)
+
+	poll.Eventually(t, "a heartbeat fails", func() bool { return len(failures) != 0 })
 }
