@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
 )
@@ -138,6 +139,43 @@ func TestCompromisedKeyEndsRenewals(t *testing.T) {
 	_, err := m.JWT.CompromiseVersion(t.Context(), m.RootCall("jwt/compromise/acme"), "acme", wire.CompromiseRequest{KID: wire.StringOf(version.KID)})
 	m.Succeeds(err)
 	m.wantRenewal("a compromised key", token, "compromised")
+}
+
+func TestUserinfoCannotHideTheRevocationOfAnIDToken(t *testing.T) {
+	for name, c := range map[string]struct {
+		userinfo   object
+		revocation jwt.RevokeRequest
+	}{
+		"another jti": {object{"jti": "response"}, jwt.RevokeRequest{JTI: "id-token"}},
+		"a later iat": {object{"iat": time.Now().Add(time.Hour).Unix()}, jwt.RevokeRequest{Subject: "alice"}},
+		"another iss": {object{"iss": "https://other.example"}, jwt.RevokeRequest{Subject: "alice"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMethod(t)
+			m.role("person", personRole())
+			m.registerForeignIssuer("provider")
+			m.issuer.SetPerson(object{"jti": "id-token"}, c.userinfo)
+			token := m.callback(m.consent()).token
+			m.wantRenewal("before the revocation", token, "")
+
+			call := m.RootCall("jwt/revoke/provider")
+			_, err := m.JWT.Revoke(t.Context(), call, "provider", []jwt.RevokeRequest{c.revocation}, false)
+			m.Succeeds(err)
+
+			m.wantRenewal("after the revocation", token, `"revoked"`)
+		})
+	}
+}
+
+// registerForeignIssuer makes it possible to revoke the ID tokens of the mount's provider.
+func (m *method) registerForeignIssuer(name string) {
+	m.T.Helper()
+	request := decode[wire.ForeignIssuer](object{
+		"issuer": m.issuer.URL, "jwks_url": m.issuer.URL + mockissuer.JWKSPath, "jwks_ca_pem": m.issuer.CA,
+		"algs": []string{"ES256"}, "audience": []string{mockissuer.ClientID}, "subject": name + ":{{sub}}", "max_ttl": "1h",
+	})
+	_, err := m.JWT.WriteForeign(m.T.Context(), m.RootCall("jwt/foreign/"+name), name, request)
+	m.Succeeds(err)
 }
 
 func TestTokenOfAnEarlierReleaseRenewsUntilAccessIsNarrowed(t *testing.T) {

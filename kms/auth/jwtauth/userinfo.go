@@ -22,6 +22,11 @@ func (s *Service) addUserinfo(ctx context.Context, r *redemption, v *verificatio
 		v.Call.Warn("the provider's userinfo could not be used, so only the ID token's claims were checked")
 		return
 	}
+
+	// These claims describe the response. Renewals need those of the ID token, to check for its revocation.
+	for _, name := range []string{"aud", "exp", "iat", "iss", "jti", "nbf"} {
+		delete(info, name)
+	}
 	maps.Copy(v.claims, info)
 }
 
@@ -62,7 +67,7 @@ func (s *Service) userinfo(ctx context.Context, r *redemption, v *verification) 
 	return info, err
 }
 
-// signedUserinfo verifies a UserInfo response that is a JWT (section 5.3.2), and returns its claims about the person.
+// signedUserinfo verifies a UserInfo response that is a JWT (section 5.3.2), and returns its claims.
 func (s *Service) signedUserinfo(ctx context.Context, text string, v *verification) (claims, error) {
 	token, err := jose.Parse(text)
 	if err != nil {
@@ -83,11 +88,6 @@ func (s *Service) signedUserinfo(ctx context.Context, text string, v *verificati
 	}
 	if err := v.checkSignedUserinfo(info, v.Config.JWT.ClientID, v.Call.OutsideNow()); err != nil {
 		return nil, err
-	}
-
-	// These claims describe the response. Renewals need those of the ID token, to check for its revocation.
-	for _, name := range []string{"aud", "exp", "iat", "jti", "nbf"} {
-		delete(info, name)
 	}
 	return info, nil
 }
