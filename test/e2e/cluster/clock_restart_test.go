@@ -14,9 +14,6 @@ import (
 
 const year = 365 * 24 * time.Hour
 
-// release070 sends no clock while it is sealed, apart from HTTP's Date header.
-var release070 = apitest.Commit("98e29126")
-
 // timedCluster is a cluster with an issuer, and with a token that expires if the cluster accepts a wrong time.
 type timedCluster struct {
 	*apitest.Cluster
@@ -187,9 +184,10 @@ func TestWrongClockAfterAQuorumRecovery(t *testing.T) {
 	c.wantRealTime(right)
 }
 
+// A sealed node of 0.7.0 sends no clock, apart from HTTP's Date header.
 func TestClocksOfSealedVotersOfRelease070Count(t *testing.T) {
 	t.Parallel()
-	c := newTimedCluster(t, 3, apitest.Runs(release070.Path(t)))
+	c := newTimedCluster(t, 3, apitest.Runs(fixture.ReleasedAtLevel12.Path(t)))
 	upgraded := c.Nodes[0]
 	upgraded.RunWith("")
 	c.restartWithClock(upgraded, year)
