@@ -21,6 +21,10 @@ type Credential struct {
 	// FromProvider is set if Signet got the token from the provider's token endpoint. No client presented
 	// such a token, so none has to prove a key.
 	FromProvider bool
+
+	// PayloadDigest is the SHA-256 hash of the signed payload. It is needed only if the token has no jti, and Token has
+	// the claims in another form, because such a token is revoked by that hash.
+	PayloadDigest []byte
 }
 
 // CheckLogin applies the checks of [Service.Verify] that an auth method cannot make with an issuer's JWKS:
@@ -37,7 +41,7 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 
 	// A renewal stops only for a revocation or a compromise, so no other reason may hide those two.
 	facts := i.revocationFactsOf(c.View, t.claims)
-	if facts.revoked() {
+	if facts.revoked() || i.payloadRevoked(c.View, cred.PayloadDigest) {
 		return jose.ReasonRevoked, "the token has been revoked"
 	}
 

@@ -49,6 +49,11 @@ func (i *IssuerView) revocationFactsOf(v *replica.View, claims *jose.Claims) rev
 	}
 }
 
+// payloadRevoked reports whether the token whose payload has this SHA-256 hash was revoked. It is false without a hash.
+func (i *IssuerView) payloadRevoked(v *replica.View, digest []byte) bool {
+	return len(digest) != 0 && i.revocationStatus(v, &revocation.Claims{PayloadDigest: digest}).Revoked
+}
+
 // revoked decides whether the token is revoked in any way, whether or not it has been used (invariant 11: anything
 // that was revoked stays that way).
 func (f revocationFacts) revoked() bool {

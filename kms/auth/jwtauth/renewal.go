@@ -3,6 +3,7 @@ package jwtauth
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"maps"
 	"slices"
 
@@ -30,6 +31,10 @@ type proof struct {
 	Keys   string `json:"k"`           // digest of authstate.JWTConfig.KeySources
 	Signer signer `json:"s"`
 	Rule   string `json:"r"` // digest of the role's bindings
+
+	// PayloadDigest identifies a JWT that has no jti, if the proof doesn't have its payload byte for byte.
+	PayloadDigest []byte `json:"d,omitempty"`
+
 	access.LoginProof
 }
 
@@ -52,25 +57,37 @@ func ruleDigest(r *authstate.JWTRule) string {
 }
 
 // proof encodes the proof of a successful login. It keeps all claims, because the role may later bind one
-// that it ignores now. A JWT without a jti is revoked by the hash of its payload, so the payload is kept byte
-// for byte, unless it is too large or userinfo may have added claims.
+// that it ignores now.
 func (v *verification) proof() []byte {
-	payload := v.token.Payload
-	if v.role.OIDC || len(payload) > maxKeptClaims {
-		payload = v.claims.smallest(maxKeptClaims)
-	}
+	kept, payloadDigest := v.keptClaims()
 	config := v.config
 	p := proof{
-		Keys:       digestOf(config.KeySources()),
-		Signer:     signer{v.signer, string(v.token.Header.Alg)},
-		Rule:       ruleDigest(v.role),
-		LoginProof: v.loginProof(payload),
+		Keys:          digestOf(config.KeySources()),
+		Signer:        signer{v.signer, string(v.token.Header.Alg)},
+		Rule:          ruleDigest(v.role),
+		PayloadDigest: payloadDigest,
+		LoginProof:    v.loginProof(kept),
 	}
 	if v.role.OIDC {
 		p.Client = config.ClientID
 	}
 	text, _ := json.Marshal(p) // parseClaims has checked that the claims are UTF-8
 	return text
+}
+
+// keptClaims returns the JWT's payload, unless it is too large or UserInfo may have added claims. In those cases, it
+// encodes the claims again. A JWT without a jti is revoked by the hash of its payload, so that hash is then returned too.
+func (v *verification) keptClaims() (kept, payloadDigest []byte) {
+	payload := v.token.Payload
+	if !v.role.OIDC && len(payload) <= maxKeptClaims {
+		return payload, nil
+	}
+
+	if v.claims.text("jti") == "" {
+		sum := sha256.Sum256(payload)
+		payloadDigest = sum[:]
+	}
+	return v.claims.smallest(maxKeptClaims), payloadDigest
 }
 
 // smallest returns the claims as a JSON object. If their names and values have more than room bytes, it leaves
@@ -121,7 +138,11 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 		return errNoLongerAccepted(rule)
 	}
 
-	cred := jwt.Credential{Token: &jose.Token{Payload: []byte(p.Claims)}, Signer: p.Signer.Key}
+	cred := jwt.Credential{
+		Token:         &jose.Token{Payload: []byte(p.Claims)},
+		Signer:        p.Signer.Key,
+		PayloadDigest: p.PayloadDigest,
+	}
 	if reason, _ := jwt.CheckLogin(c, cred); endsRenewals(reason) {
 		return errNoLongerAccepted(string(reason))
 	}

@@ -1,9 +1,11 @@
 package jwtauth_test
 
 import (
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -158,21 +160,65 @@ func TestUserinfoCannotHideTheRevocationOfAnIDToken(t *testing.T) {
 			token := m.callback(m.consent()).token
 			m.wantRenewal("before the revocation", token, "")
 
-			call := m.RootCall("jwt/revoke/provider")
-			_, err := m.JWT.Revoke(t.Context(), call, "provider", []jwt.RevokeRequest{c.revocation}, false)
-			m.Succeeds(err)
-
+			m.revoke("provider", c.revocation)
 			m.wantRenewal("after the revocation", token, `"revoked"`)
 		})
 	}
 }
 
-// registerForeignIssuer makes it possible to revoke the ID tokens of the mount's provider.
+func TestRevokingAnIDTokenWithoutAJTIEndsRenewals(t *testing.T) {
+	m := newMethod(t)
+	m.role("person", personRole())
+	m.registerForeignIssuer("provider")
+	m.issuer.SetPerson(object{"jti": nil}, object{"team": "shop"})
+	other := m.callback(m.consent()).token
+
+	idTokens := make(chan string, 1)
+	m.issuer.Handle(mockissuer.TokenPath, func(w http.ResponseWriter, r *http.Request) {
+		response := httptest.NewRecorder()
+		m.issuer.ServeHTTP(response, r)
+		var tokens struct {
+			IDToken string `json:"id_token"`
+		}
+		if err := json.Unmarshal(response.Body.Bytes(), &tokens); err != nil {
+			t.Error(err)
+		}
+		idTokens <- tokens.IDToken
+		serveText(response.Body.String())(w, r)
+	})
+	token := m.callback(m.consent()).token
+	m.wantRenewal("before the revocation", token, "")
+
+	m.revoke("provider", jwt.RevokeRequest{Token: <-idTokens})
+	m.wantRenewal("after the revocation", token, `"revoked"`)
+	m.wantRenewal("another login of the person", other, "")
+}
+
+func TestRevokingALargeJWTWithoutAJTIEndsRenewals(t *testing.T) {
+	m := newMethod(t)
+	m.role("r", jobRole())
+	m.registerForeignIssuer("provider")
+	large := m.issuer.Token(object{"jti": nil, "padding": strings.Repeat("p", 17<<10)})
+	token := m.login("r", large).token
+	m.wantRenewal("before the revocation", token, "")
+
+	m.revoke("provider", jwt.RevokeRequest{Token: large})
+	m.wantRenewal("after the revocation", token, `"revoked"`)
+}
+
+func (m *method) revoke(issuer string, request jwt.RevokeRequest) {
+	m.T.Helper()
+	_, err := m.JWT.Revoke(m.T.Context(), m.RootCall("jwt/revoke/"+issuer), issuer, []jwt.RevokeRequest{request}, false)
+	m.Succeeds(err)
+}
+
+// registerForeignIssuer makes it possible to revoke the tokens of the mount's provider.
 func (m *method) registerForeignIssuer(name string) {
 	m.T.Helper()
 	request := decode[wire.ForeignIssuer](object{
 		"issuer": m.issuer.URL, "jwks_url": m.issuer.URL + mockissuer.JWKSPath, "jwks_ca_pem": m.issuer.CA,
-		"algs": []string{"ES256"}, "audience": []string{mockissuer.ClientID}, "subject": name + ":{{sub}}", "max_ttl": "1h",
+		"algs": []string{"ES256"}, "audience": []string{mockissuer.ClientID, mockissuer.Audience},
+		"subject": name + ":{{sub}}", "max_ttl": "1h",
 	})
 	_, err := m.JWT.WriteForeign(m.T.Context(), m.RootCall("jwt/foreign/"+name), name, request)
 	m.Succeeds(err)

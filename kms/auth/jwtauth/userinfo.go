@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/outbound"
 )
 
-// addUserinfo adds the provider's claims to those of the ID token. As in Vault, UserInfo wins over the ID token, and a
-// login continues without it.
+// addUserinfo adds the provider's claims to those of the ID token. As in Vault, UserInfo wins in claims about the person,
+// and a login continues without it.
 func (s *Service) addUserinfo(ctx context.Context, r *redemption, v *verification) {
 	info, err := s.userinfo(ctx, r, v)
 	if err != nil {

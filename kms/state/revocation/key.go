@@ -38,8 +38,10 @@ func (k *Key) Token(jti string) ID { return k.id(KindToken, 'j', jti) }
 // Payload returns the entry ID for a token without a jti, derived from its payload.
 func (k *Key) Payload(payload []byte) ID {
 	sum := sha256.Sum256(payload)
-	return k.id(KindToken, 'p', string(sum[:]))
+	return k.payloadDigest(sum[:])
 }
+
+func (k *Key) payloadDigest(sum []byte) ID { return k.id(KindToken, 'p', string(sum)) }
 
 // Banned returns the ID of the entry that bans importing kid.
 func (k *Key) Banned(kid string) ID { return k.id(KindToken, 'k', kid) }

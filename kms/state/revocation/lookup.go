@@ -6,6 +6,9 @@ type Claims struct {
 	Payload     []byte // the token's payload, which identifies a token that has no jti
 	Subject     string
 	Application string
+
+	// PayloadDigest is the SHA-256 hash of the payload, for a caller that no longer has the payload itself.
+	PayloadDigest []byte
 }
 
 // Status is the revocation status of a token.
@@ -30,6 +33,8 @@ func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
 			token.start(t, k.Token(c.JTI))
 		case len(c.Payload) != 0:
 			token.start(t, k.Payload(c.Payload))
+		case len(c.PayloadDigest) != 0:
+			token.start(t, k.payloadDigest(c.PayloadDigest))
 		}
 	}
 	if t.counts[KindSubject] != 0 && c.Subject != "" {
