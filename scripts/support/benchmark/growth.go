@@ -78,11 +78,12 @@ func (b *bench) growth(ctx context.Context) error {
 }
 
 // idleCPU returns the CPU time of each node in ms a second, once the background work that follows a restart has
-// ended. If a node stays busy, it returns the last measurement.
+// ended. It fails if a node stays busy, because the page would report that work as the cost of an idle node.
 func (b *bench) idleCPU(ctx context.Context, nodes []*server) (idle []float64, err error) {
-	const maxRests, busy = 45, 50 // the self-check of an audit log takes 100 ms a second
-	wasQuiet := false             // the first quiet measurement can still include the end of that work
-	for range maxRests {
+	const busy = 50 // the self-check of an audit log takes 100 ms a second
+	deadline := time.Now().Add(time.Hour)
+	wasQuiet := false // the first quiet measurement can still include the end of that work
+	for time.Now().Before(deadline) {
 		if idle, err = cpuDuring(nodes, func() error { return loadgen.Sleep(ctx, b.Rest) }); err != nil {
 			return nil, err
 		}
@@ -92,11 +93,11 @@ func (b *bench) idleCPU(ctx context.Context, nodes []*server) (idle []float64, e
 		log.Printf("CPU time without requests: %.0f ms/s", idle)
 		quiet := slices.Max(idle) < busy
 		if quiet && wasQuiet {
-			break
+			return idle, nil
 		}
 		wasQuiet = quiet
 	}
-	return idle, nil
+	return nil, fmt.Errorf("a node is still busy an hour after its last request; the nodes use %.0f ms/s", idle)
 }
 
 // fill writes count items, and returns the peak of resident memory in MiB.

@@ -83,13 +83,8 @@ func (b *bench) fillInventory(ctx context.Context, s *server) error {
 		return err
 	}
 
-	const recordsPerWait = 2_000_000 // idleCPU gives up sooner than the totals of a large log are built
-	for range 1 + b.Records/recordsPerWait {
-		if _, err := b.idleCPU(ctx, []*server{s}); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err = b.idleCPU(ctx, []*server{s})
+	return err
 }
 
 // readInventory continues a count to its end, and returns the size of all responses in bytes.
