@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // showcase is a cluster with a day of work behind it, for pictures and for trying the console by hand.
@@ -26,9 +27,11 @@ type showcase struct {
 }
 
 func newShowcase(t *testing.T) *showcase {
+	const history = 36 * time.Hour
 	s := &showcase{
-		Cluster: apitest.NewCluster(t, 3, apitest.Clocked(), apitest.Durability("os"), apitest.Shares(5, 3), apitest.Settings(withLoopback)),
-		apps:    map[string]string{}, random: rand.New(rand.NewPCG(1, 2)),
+		Cluster: apitest.NewCluster(t, 3, apitest.InitialClock(-history), apitest.Durability("os"), apitest.Shares(5, 3),
+			apitest.Settings(withLoopback)),
+		apps: map[string]string{}, random: rand.New(rand.NewPCG(1, 2)),
 	}
 	for _, n := range s.Nodes {
 		n.Configure(fmt.Sprintf("snapshots {\n directory = %q\n every = \"6h\"\n}", filepath.Join(t.TempDir(), "backups")))
@@ -37,7 +40,7 @@ func newShowcase(t *testing.T) *showcase {
 		s.Settle()
 	}
 	s.populate()
-	for ago := 36 * time.Hour; ago >= 0; ago -= time.Hour {
+	for ago := history; ago >= 0; ago -= time.Hour {
 		for _, n := range s.Nodes {
 			n.SetClock(-ago)
 		}
@@ -48,7 +51,20 @@ func newShowcase(t *testing.T) *showcase {
 	s.Nodes[0].Must("transit/keys/sessions/rotate", nil) // waits for a leader, which the last change of the clocks may have cost
 	s.Nodes[0].Must("jwt/rotate/web", nil)
 	s.work(20, true)
+	s.awaitBackup(t)
 	return s
+}
+
+// awaitBackup waits until every key version is in a backup, which the leader writes within about a minute.
+func (s *showcase) awaitBackup(t *testing.T) {
+	n := s.Nodes[0]
+	saved := poll.Within(3*time.Minute, func() bool {
+		backups := n.Get("sys/storage/raft/snapshots", n.Root())
+		return backups.Text("data", "status") == "ok" && backups.At("data", "unsaved_key_version_count") == nil
+	})
+	if !saved {
+		t.Fatal("some key versions are still in no backup")
+	}
 }
 
 func (s *showcase) populate() {

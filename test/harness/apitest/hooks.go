@@ -25,6 +25,12 @@ func RecordKeys() Option { return func(o *options) { o.hooked, o.recordKeys = tr
 // Clocked enables [Node.SetClock].
 func Clocked() Option { return func(o *options) { o.hooked, o.clocked = true, true } }
 
+// InitialClock is like [Clocked], but the clock has this offset from the node's first start. Use it to start a cluster in
+// the past, because a cluster's time doesn't follow a clock that is set back later.
+func InitialClock(ahead time.Duration) Option {
+	return func(o *options) { o.hooked, o.clocked, o.initialClock = true, true, ahead }
+}
+
 func (n *Node) hookEnv() []string {
 	env := append([]string{testhook.Dir + "=" + n.dir}, n.o.limits...)
 	if n.o.recordKeys {

@@ -94,7 +94,7 @@ func newNode(t testing.TB, opts []Option) *Node {
 		skipSecondBuild(t)
 	}
 	if n.o.clocked {
-		n.SetClock(0)
+		n.SetClock(n.o.initialClock)
 	}
 	n.httpClient = httpClient{t: t, baseURL: n.url, observe: n.afterResponse}
 	n.http = &http.Client{

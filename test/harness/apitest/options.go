@@ -3,6 +3,7 @@ package apitest
 import (
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // Option configures a node.
@@ -16,6 +17,7 @@ type options struct {
 	cert, key           string // paths of the TLS certificate and key; "" disables TLS
 	hooked              bool   // run the build with test hooks
 	recordKeys, clocked bool
+	initialClock        time.Duration
 	limits              []string // NAME=VALUE
 	seal                string   // seal blocks of the configuration; "" means unsealing with shares
 	audit               string   // additional lines for the audit block
