@@ -104,7 +104,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     env:
-      PREVIOUS_RELEASE: 98e29126 # 0.7.0
+      PREVIOUS_RELEASE: "8cdd035e" # 0.8.0
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
