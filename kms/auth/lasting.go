@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
@@ -45,7 +46,7 @@ func (s *Service) NeverExpiring(c *node.Call) *wire.NeverExpiring {
 
 func (s *Service) addLastingTokens(c *node.Call, list *lastingList) {
 	now := c.Now()
-	for _, t := range c.View.TokenTree.Values(nil) {
+	for _, t := range btree.Values(c.View.TokenTree, nil) {
 		if t.Exhausted() || s.latestExpiry(c, t) != never || !access.TokenAlive(c.View, t, now) {
 			continue
 		}

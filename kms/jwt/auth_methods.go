@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/claimvalue"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -90,14 +91,14 @@ func revocableClaims(payload []byte) *jose.Claims {
 // viewOfIss returns a view that finds every revocation of tokens with this iss. If no issuer has the iss, it
 // returns a stand-in foreign issuer, because revocations outlive the issuer that stored them.
 func viewOfIss(v *replica.View, iss string) *IssuerView {
-	for _, own := range v.IssuerTree.Values(nil) {
+	for _, own := range btree.Values(v.IssuerTree, nil) {
 		if own.URL == iss && !own.Outbound {
 			i := *viewOf(v, own)
 			i.alsoIssued = foreignRevocationKeys(v.State, iss) // the mount may trust keys that were never imported
 			return &i
 		}
 	}
-	for _, f := range v.ForeignTree.Values(nil) {
+	for _, f := range btree.Values(v.ForeignTree, nil) {
 		if slices.Contains(f.Rules.URLs, iss) {
 			return viewOfForeign(v, f)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -33,7 +34,7 @@ func newForeignKeys(n *node.Node) *ForeignKeys {
 		Current: func() map[*issuerstate.Foreign]string {
 			open := map[*issuerstate.Foreign]string{}
 			if v := n.Replica.View(); v != nil {
-				for _, f := range v.ForeignTree.Values(nil) {
+				for _, f := range btree.Values(v.ForeignTree, nil) {
 					if !f.Closed {
 						open[f] = foreignPath + f.Name
 					}
@@ -174,7 +175,7 @@ func (s *Service) ReadForeign(c *node.Call, name string) (out wire.ForeignIssuer
 // caller needs the list capability.
 func (s *Service) ListForeign(c *node.Call) (names []string, err error) {
 	err = s.node.Read(c, s.ForeignListing().List, func(*gate.Admission) error {
-		if names = c.View.ForeignTree.Names(); names == nil {
+		if names = btree.Names(c.View.ForeignTree); names == nil {
 			return errs.NotFound
 		}
 		return nil
@@ -187,7 +188,7 @@ func (s *Service) ForeignListing() node.Listing {
 	return node.Listing{
 		List: node.Operation{Name: "jwt/foreign/list", Need: policy.List},
 		Names: func(c *node.Call, after string, limit int) ([]string, error) {
-			return c.View.ForeignTree.NamesAfter("", after, limit, func(*issuerstate.Foreign) bool { return true }), nil
+			return btree.NamesAfter(c.View.ForeignTree, "", after, limit, func(*issuerstate.Foreign) bool { return true }), nil
 		},
 		Describe: func(c *node.Call, name string) any { return s.describeForeign(c.View.Foreign(name)) },
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 )
 
@@ -40,7 +41,7 @@ func warnOfAuthMethods(c *node.Call, f *issuerstate.Foreign) {
 
 // WarnOfForeignIssuer warns if a foreign issuer has an iss that an auth method's new settings trust.
 func WarnOfForeignIssuer(c *node.Call, config *authstate.ExternalConfig) {
-	for _, f := range c.View.ForeignTree.Values(nil) {
+	for _, f := range btree.Values(c.View.ForeignTree, nil) {
 		if sharesIss(f, config) {
 			c.WarnMinor("a foreign issuer has the same iss (see 'signet issuer foreign list'), so " + blocksLogins)
 			return

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -95,7 +96,7 @@ func (f *foreignView) errNotItsToken(why string) error {
 
 // warnOfForeignSubjects warns of a subject that was probably meant for another issuer.
 func (r *revoker) warnOfForeignSubjects() {
-	others := slices.DeleteFunc(r.c.View.ForeignTree.Values(nil), func(f *issuerstate.Foreign) bool { return f.Name == r.issuer.Name })
+	others := slices.DeleteFunc(btree.Values(r.c.View.ForeignTree, nil), func(f *issuerstate.Foreign) bool { return f.Name == r.issuer.Name })
 	r.warnOfUsers("'sub' starts with a foreign issuer's subject prefix, but that issuer's tokens weren't revoked; "+
 		"to revoke them too, pass that issuer's name instead of this one", func(it *RevokeRequest) bool {
 		return slices.ContainsFunc(others, func(f *issuerstate.Foreign) bool { return strings.HasPrefix(it.Subject, f.Rules.Prefix) })

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
@@ -55,19 +56,19 @@ func recordsOf(st *state.State) map[object]any {
 		records[object{changes.Role, mount, name}] = record
 	}
 
-	for _, p := range st.PolicyTree.Values(nil) {
+	for _, p := range btree.Values(st.PolicyTree, nil) {
 		records[object{changes.Policy, "", p.Name}] = p
 	}
-	for _, a := range st.ApplicationTree.Values(nil) {
+	for _, a := range btree.Values(st.ApplicationTree, nil) {
 		records[object{changes.Application, "", a.Name}] = a
 	}
-	for _, r := range st.TokenRoleTree.Values(nil) {
+	for _, r := range btree.Values(st.TokenRoleTree, nil) {
 		records[object{changes.Role, mounts.TokenMount, r.Name}] = r
 	}
-	for _, r := range st.AppRoleTree.Values(nil) {
+	for _, r := range btree.Values(st.AppRoleTree, nil) {
 		addRole(r.Name, r)
 	}
-	for _, r := range st.ExternalRoleTree.Values(nil) {
+	for _, r := range btree.Values(st.ExternalRoleTree, nil) {
 		addRole(r.Name, r)
 	}
 
@@ -76,17 +77,17 @@ func recordsOf(st *state.State) map[object]any {
 			records[object{changes.Auth, m.UUID, ""}] = m
 		}
 	}
-	for _, c := range st.ExternalConfigTree.Values(nil) {
+	for _, c := range btree.Values(st.ExternalConfigTree, nil) {
 		records[object{changes.AuthConfig, c.Mount, ""}] = c
 	}
 	for _, r := range st.Approvals.Rules() {
 		records[object{changes.ApprovalRule, r.Mount, r.Key}] = r
 	}
 
-	for _, f := range st.ForeignTree.Values(nil) {
+	for _, f := range btree.Values(st.ForeignTree, nil) {
 		records[object{changes.ForeignIssuer, "", f.Name}] = f
 	}
-	for _, p := range st.ProfileTree.Values(nil) {
+	for _, p := range btree.Values(st.ProfileTree, nil) {
 		records[object{changes.Profile, "", p.Issuer + "/" + p.Name}] = p
 	}
 	st.Issuers(func(i *issuerstate.Issuer) {

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -111,7 +112,7 @@ func randomDeviceCommand(rt *rapid.T, s *State) Command {
 // checkDeviceRules checks what must be true of the device keys in every state.
 func checkDeviceRules(t rapid.TB, s *State) {
 	t.Helper()
-	versions := s.VersionTree.Values(nil)
+	versions := btree.Values(s.VersionTree, nil)
 	for _, v := range versions {
 		if len(v.Sealed) == 0 {
 			continue
@@ -144,7 +145,7 @@ func checkDeviceHistory(t *rapid.T, before, after *State, owners map[string]stri
 		}
 	})
 
-	for _, v := range after.VersionTree.Values(nil) {
+	for _, v := range btree.Values(after.VersionTree, nil) {
 		if len(v.Sealed) == 0 {
 			continue
 		}

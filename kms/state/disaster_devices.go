@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -19,7 +20,7 @@ func (b *restorer) applyDeviceHistory(t *tombstone.Set) {
 	}
 
 	claims := b.tx.keys.Claims()
-	for _, v := range s.VersionTree.Values(nil) {
+	for _, v := range btree.Values(s.VersionTree, nil) {
 		secondOwner := claims.CheckOwner(v) != nil
 		displacesDevice := v.State != keystate.Destroyed && s.Key(v.Mount, v.Name).DisplacesDevice(v)
 
@@ -34,7 +35,7 @@ func (b *restorer) applyDeviceHistory(t *tombstone.Set) {
 // losePendingAdoptions replaces the pending device versions with placeholders, so that they can be adopted again. If a
 // version's lead time is over, the lost cluster may have activated it, so its key counts as moved.
 func (b *restorer) losePendingAdoptions() {
-	for _, v := range b.tx.next.VersionTree.Values(nil) {
+	for _, v := range btree.Values(b.tx.next.VersionTree, nil) {
 		if !v.IsPendingAdoption() {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/feature"
@@ -119,7 +120,7 @@ func (b *restorer) begin(backup *State, known Position) {
 func (b *restorer) suspendAll() {
 	now := b.tx.Time
 	last := ""
-	for _, v := range b.tx.next.VersionTree.Values(nil) {
+	for _, v := range btree.Values(b.tx.next.VersionTree, nil) {
 		issuer, _ := b.tx.next.IssuerTree.Get([]byte(v.Name))
 		v = b.tx.issuers.RetiredIfDue(issuer, v)
 		next := *v
@@ -152,7 +153,7 @@ func (b *restorer) suspendAll() {
 	if b.params.ResetTime {
 		now = b.params.Now
 	}
-	for _, old := range b.tx.next.KeyTree.Values(nil) { // postpone destructions: a key may have been undeleted after the backup
+	for _, old := range btree.Values(b.tx.next.KeyTree, nil) { // postpone destructions: a key may have been undeleted after the backup
 		if old.Deleted != 0 && old.DestroyAt < now+keystate.RestoredGrace {
 			b.tx.keys.SetDeletion(old, old.Deleted, now+keystate.RestoredGrace)
 		}
@@ -161,7 +162,7 @@ func (b *restorer) suspendAll() {
 
 // reportDeleted lists the keys that are on their way to destruction.
 func (b *restorer) reportDeleted() {
-	for _, k := range b.tx.next.KeyTree.Values(nil) {
+	for _, k := range btree.Values(b.tx.next.KeyTree, nil) {
 		if k.Deleted == 0 {
 			continue
 		}
@@ -192,7 +193,7 @@ func (b *restorer) label(mount, name string) string { return b.tx.next.mounts.La
 
 // resetIssuers ends all refresh tokens, and increments every issuer's revision, since their key versions changed.
 func (b *restorer) resetIssuers(backup *State) {
-	for _, old := range b.tx.next.IssuerTree.Values(nil) {
+	for _, old := range btree.Values(b.tx.next.IssuerTree, nil) {
 		b.report.Families += b.tx.issuers.GrantsOf(old).EndAllFamilies(backup.revocations)
 		b.tx.issuers.PutIssuer(new(*old))
 	}

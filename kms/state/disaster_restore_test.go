@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -332,7 +333,7 @@ func TestRestoreNeverLiftsTombstoneRestrictions(t *testing.T) {
 				}
 			})
 		})
-		m.s.TombstoneTree.Root().Walk(func(_ []byte, d *keystate.Tombstone) bool {
+		btree.Walk(m.s.TombstoneTree.Root(), func(_ []byte, d *keystate.Tombstone) bool {
 			if s.FirstVersion(d.Mount, d.Name) <= d.Last && s.Key(d.Mount, d.Name) == nil {
 				rt.Fatalf("numbers of %s are used again", d.Name)
 			}

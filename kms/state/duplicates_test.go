@@ -278,7 +278,7 @@ func TestProposalsOfEarlierStateAreImmutable(t *testing.T) {
 	begun := m.s
 	digest := func(s *State) string {
 		var said []string
-		s.Dedup.Proposals.Root().Walk(func(_ []byte, p *dedup.Page) bool {
+		btree.Walk(s.Dedup.Proposals.Root(), func(_ []byte, p *dedup.Page) bool {
 			_ = p.Each(func(at int64, id []byte, refusal stateerr.Refusal) {
 				said = append(said, fmt.Sprint(at, string(id), refusal))
 			})
@@ -324,6 +324,6 @@ func TestProposalsOfEarlierStateAreImmutable(t *testing.T) {
 }
 
 func countProposals(t *btree.Tree[*dedup.Page]) (n int) {
-	t.Root().Walk(func(_ []byte, p *dedup.Page) bool { n += p.Count; return false })
+	btree.Walk(t.Root(), func(_ []byte, p *dedup.Page) bool { n += p.Count; return false })
 	return n
 }

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -369,7 +370,7 @@ func TestRebuildRetiresASuspendedSuccessor(t *testing.T) {
 // keepsRestrictions checks got against an earlier state. If no command was applied in between, no key
 // may have become more usable at all.
 func keepsRestrictions(rt *rapid.T, earlier, got *State, direct bool) {
-	got.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
+	btree.Walk(got.VersionTree.Root(), func(_ []byte, v *keystate.KeyVersion) bool {
 		k, was, d := earlier.Key(v.Mount, v.Name), earlier.Version(v.Mount, v.Name, v.Number), earlier.Tombstone(v.Mount, v.Name)
 		switch {
 		case v.State == keystate.Destroyed && len(v.Sealed) == 0 && !v.IsLost():

@@ -6,6 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -128,7 +129,7 @@ func (l *mergeCheck) numbers() {
 
 func (l *mergeCheck) tombstones() {
 	for _, from := range []*State{l.cur, l.b} {
-		from.TombstoneTree.Root().Walk(func(path []byte, was *keystate.Tombstone) bool {
+		btree.Walk(from.TombstoneTree.Root(), func(path []byte, was *keystate.Tombstone) bool {
 			now, ok := l.got.TombstoneTree.Get(path)
 			if !ok || now.Last < was.Last {
 				l.rt.Fatalf("the tombstone of %s fell from %d to %v", was.Name, was.Last, now)
@@ -146,7 +147,7 @@ func (l *mergeCheck) tombstones() {
 // versions checks that no key version is lost or becomes more usable, and that encryption counts
 // never decrease.
 func (l *mergeCheck) versions() {
-	l.got.VersionTree.Root().Walk(func(path []byte, v *keystate.KeyVersion) bool {
+	btree.Walk(l.got.VersionTree.Root(), func(path []byte, v *keystate.KeyVersion) bool {
 		own, had := l.cur.VersionTree.Get(path)
 		k := l.got.Key(v.Mount, v.Name)
 		if k == nil {
@@ -172,7 +173,7 @@ func (l *mergeCheck) versions() {
 		}
 		return false
 	})
-	l.cur.VersionTree.Root().Walk(func(path []byte, own *keystate.KeyVersion) bool {
+	btree.Walk(l.cur.VersionTree.Root(), func(path []byte, own *keystate.KeyVersion) bool {
 		if own.State == keystate.Destroyed {
 			return false
 		}
@@ -233,7 +234,7 @@ func (l *mergeCheck) signers() {
 }
 
 func (l *mergeCheck) credentials() {
-	l.got.TokenTree.Root().Walk(func(hash []byte, t *authstate.Token) bool {
+	btree.Walk(l.got.TokenTree.Root(), func(hash []byte, t *authstate.Token) bool {
 		if own := l.cur.Token(hash); own == nil || !msgpack.Equal(own, t) {
 			l.rt.Fatalf("the token %s is back", t.Accessor)
 		}
@@ -248,7 +249,7 @@ func (l *mergeCheck) credentials() {
 	if l.cur.Token(hash("caller")) != nil && l.got.Token(hash("caller")) == nil {
 		l.rt.Fatalf("the caller is locked out")
 	}
-	l.got.SecretIDTree.Root().Walk(func(path []byte, s *authstate.SecretID) bool {
+	btree.Walk(l.got.SecretIDTree.Root(), func(path []byte, s *authstate.SecretID) bool {
 		_, both := l.b.SecretIDTree.Get(path)
 		if own, had := l.cur.SecretIDTree.Get(path); !had || !both || !msgpack.Equal(own, s) {
 			l.rt.Fatalf("the secret id %s is there", s.Accessor)
@@ -256,14 +257,14 @@ func (l *mergeCheck) credentials() {
 		return false
 	})
 	for _, from := range []*State{l.cur, l.b} {
-		from.ApplicationTree.Root().Walk(func(path []byte, was *authstate.Application) bool {
+		btree.Walk(from.ApplicationTree.Root(), func(path []byte, was *authstate.Application) bool {
 			if a, ok := l.got.ApplicationTree.Get(path); !ok || was.Blocked != 0 && a.Blocked == 0 {
 				l.rt.Fatalf("the application %s: %+v", was.Name, a)
 			}
 			return false
 		})
 	}
-	l.got.AppRoleTree.Root().Walk(func(path []byte, r *authstate.AppRole) bool {
+	btree.Walk(l.got.AppRoleTree.Root(), func(path []byte, r *authstate.AppRole) bool {
 		if own, had := l.cur.AppRoleTree.Get(path); r.NoSecretID && (!had || !own.NoSecretID) {
 			l.rt.Fatalf("the role %s no longer requires a secret id", r.Name)
 		}

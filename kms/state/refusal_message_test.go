@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -26,7 +27,7 @@ func TestRefusalIsStoredWithoutItsMessage(t *testing.T) {
 	}
 
 	var recorded string
-	m.s.Dedup.Proposals.Root().Walk(func(_ []byte, page *dedup.Page) bool {
+	btree.Walk(m.s.Dedup.Proposals.Root(), func(_ []byte, page *dedup.Page) bool {
 		_ = page.Each(func(_ int64, _ []byte, refusal stateerr.Refusal) { recorded = string(refusal) })
 		return false
 	})

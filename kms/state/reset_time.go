@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -50,7 +51,7 @@ func (tx *txn) rewind(now int64) {
 
 	// EnableRestored recognizes its versions by the time of their suspension, so every other event must be earlier.
 	recovered, earlier := now-1, now-2
-	awaitingEnable := s.VersionTree.Values(nil)
+	awaitingEnable := btree.Values(s.VersionTree, nil)
 	tx.keys.ResetTime(earlier)
 	if old := s.DisasterRecovery; old != nil && old.Time > earlier {
 		s.DisasterRecovery = new(*old)
@@ -64,12 +65,12 @@ func (tx *txn) rewind(now int64) {
 		}
 	}
 
-	for _, old := range s.IssuerTree.Values(nil) {
+	for _, old := range btree.Values(s.IssuerTree, nil) {
 		i := *old
 		i.MaxAgeUntil = min(i.MaxAgeUntil, now+stored.Nanos(i.MaxAgeBefore))
 		tx.issuers.PutIssuer(&i)
 	}
-	for _, k := range s.KeyTree.Values(nil) {
+	for _, k := range btree.Values(s.KeyTree, nil) {
 		if old := s.Approvals.Rule(k.Mount, k.Name); old != nil {
 			rule := *old
 			rule.Changed = min(rule.Changed, earlier)

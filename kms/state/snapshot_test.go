@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
@@ -38,13 +39,13 @@ func withTokens(t testing.TB, count int) (s *State, snapshot []byte) {
 }
 
 // groupedHeads returns the entries of the index of groups. How they are divided into chunks depends on the state's history.
-func groupedHeads(s *State) []uint32 { return slices.Concat(s.TokenGroupIndex.Values(nil)...) }
+func groupedHeads(s *State) []uint32 { return slices.Concat(btree.Values(s.TokenGroupIndex, nil)...) }
 
 func TestReadRebuildsTheIndexesOfTokens(t *testing.T) {
 	t.Parallel()
 	paths := func(s *State) (all []string) {
 		add := func(path []byte, _ struct{}) bool { all = append(all, string(path)); return false }
-		s.TokenExpiryIndex.Root().Walk(add)
+		btree.Walk(s.TokenExpiryIndex.Root(), add)
 		return append(all, fmt.Sprint(groupedHeads(s)))
 	}
 	s, snapshot := withTokens(t, 2000)

@@ -15,7 +15,7 @@ import (
 func (s *State) Tombstones() *tombstone.Set {
 	t := &tombstone.Set{Issued: s.revocations}
 	keys, versions := btree.Begin(s.KeyTree), btree.Begin(s.VersionTree)
-	s.TombstoneTree.Root().Walk(func(path []byte, d *keystate.Tombstone) bool {
+	btree.Walk(s.TombstoneTree.Root(), func(path []byte, d *keystate.Tombstone) bool {
 		m := s.Mounts().Find(d.Mount)
 		if lost := s.LostKey(d.Mount, d.Name); lost != nil && (m == nil || m.Deleted == 0) {
 			keys.Insert(path, &lost.Key)
@@ -30,7 +30,7 @@ func (s *State) Tombstones() *tombstone.Set {
 		return false
 	})
 	identify := s.Membership.Level >= feature.LostKeys // earlier releases reject what they do not know
-	keys.Root().Walk(func(_ []byte, k *keystate.Key) bool {
+	btree.Walk(keys.Root(), func(_ []byte, k *keystate.Key) bool {
 		l := &tombstone.Key{
 			Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Latest: k.Latest, MinAvailable: k.MinAvailable,
 			MinDecryption: k.MinDecryption, MinEncryption: k.MinEncryption, Deleted: k.Deleted, DestroyAt: k.DestroyAt,
@@ -50,7 +50,7 @@ func (s *State) Tombstones() *tombstone.Set {
 		return false
 	})
 	var previous *keystate.KeyVersion
-	versions.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
+	btree.Walk(versions.Root(), func(_ []byte, v *keystate.KeyVersion) bool {
 		t.AddDropped(previous, v)
 		previous = v
 		is, suspended, destroyed := v.State, v.Suspended, v.Destroyed
@@ -85,7 +85,7 @@ func (s *State) Tombstones() *tombstone.Set {
 			t.Mounts = append(t.Mounts, l)
 		}
 	}
-	for _, a := range s.ApplicationTree.Values(nil) {
+	for _, a := range btree.Values(s.ApplicationTree, nil) {
 		if a.Blocked != 0 {
 			t.Blocked = append(t.Blocked, &tombstone.BlockedApplication{Name: a.Name, Since: a.Blocked})
 		} else {

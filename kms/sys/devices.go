@@ -168,7 +168,7 @@ func (d *neededDevices) in(table *keystate.Table) []string {
 	d.keys = weak.Make(keys)
 	d.versions = weak.Make(versions)
 	d.names = nil
-	versions.Walk(func(_ []byte, v *keystate.KeyVersion) (stop bool) {
+	btree.Walk(versions, func(_ []byte, v *keystate.KeyVersion) (stop bool) {
 		if needsDevice(table, v) && !slices.Contains(d.names, v.Device.Name) {
 			d.names = append(d.names, v.Device.Name)
 		}

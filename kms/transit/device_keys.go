@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -54,7 +55,7 @@ type deviceOwners struct {
 func findOwners(st *state.State) *deviceOwners {
 	o := &deviceOwners{state: st, versions: map[string]*keystate.KeyVersion{}, lost: map[*keystate.Key]bool{}}
 
-	st.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) (stop bool) {
+	btree.Walk(st.VersionTree.Root(), func(_ []byte, v *keystate.KeyVersion) (stop bool) {
 		switch {
 		case v.IsLost():
 			o.lost[st.Key(v.Mount, v.Name)] = true
@@ -63,7 +64,7 @@ func findOwners(st *state.State) *deviceOwners {
 		}
 		return false
 	})
-	st.TombstoneTree.Root().Walk(func(_ []byte, t *keystate.Tombstone) (stop bool) {
+	btree.Walk(st.TombstoneTree.Root(), func(_ []byte, t *keystate.Tombstone) (stop bool) {
 		if lost := st.LostKey(t.Mount, t.Name); lost != nil {
 			o.lost[&lost.Key] = true
 		}

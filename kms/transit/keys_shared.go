@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -24,7 +25,7 @@ type SharedKey struct {
 func SharedKeys(st *state.State) []*SharedKey {
 	var all []*SharedKey
 	byMaterial := map[string]*SharedKey{}
-	for _, issuer := range st.IssuerTree.Values(nil) {
+	for _, issuer := range btree.Values(st.IssuerTree, nil) {
 		if issuer.Deleted != 0 {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -143,7 +144,7 @@ func displacedNames(st *state.State) map[string]int {
 			names[k.Name]++
 		}
 	})
-	st.TombstoneTree.Root().Walk(func(_ []byte, t *keystate.Tombstone) bool {
+	btree.Walk(st.TombstoneTree.Root(), func(_ []byte, t *keystate.Tombstone) bool {
 		names[t.Name]++
 		return false
 	})

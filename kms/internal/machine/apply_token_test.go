@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -89,9 +90,9 @@ func fingerprint(t *testing.T, st *state.State) string {
 	}
 	out := fmt.Appendf(nil, "%x %d %d", sum, st.Index, st.Time)
 	add := func(path []byte, _ struct{}) bool { out = fmt.Appendf(out, " %x", path); return false }
-	st.TokenGroupIndex.Root().Walk(func(key []byte, heads []uint32) bool { return add(fmt.Append(nil, key, heads), struct{}{}) })
-	st.TokenExpiryIndex.Root().Walk(add)
-	st.AccessorIndex.Root().Walk(func(accessor, hash []byte) bool { return add(slices.Concat(accessor, hash), struct{}{}) })
+	btree.Walk(st.TokenGroupIndex.Root(), func(key []byte, heads []uint32) bool { return add(fmt.Append(nil, key, heads), struct{}{}) })
+	btree.Walk(st.TokenExpiryIndex.Root(), add)
+	btree.Walk(st.AccessorIndex.Root(), func(accessor, hash []byte) bool { return add(slices.Concat(accessor, hash), struct{}{}) })
 	return string(out)
 }
 

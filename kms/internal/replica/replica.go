@@ -33,7 +33,7 @@ type Replica struct {
 	store   *raftstore.Store
 	machine *machine.Machine
 
-	view        atomic.Pointer[View] // the view that new requests use; nil while the node is sealed
+	published   atomic.Pointer[publishedView] // the view that new requests use; nil while the node is sealed
 	viewChanged broadcast
 	waiters     sync.Map              // proposal ID of a forwarded write → chan localOutcome for its result
 	joinError   atomic.Pointer[error] // why the last attempt to join failed

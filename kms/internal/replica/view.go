@@ -29,8 +29,18 @@ func (v *View) WithState(st *state.State) *View {
 	return &next
 }
 
+// publishedView keeps a View in a named field, for use with atomic.Pointer. With atomic.Pointer[View], every package
+// that imports this one would compile two wrappers for each method that View gets from the state.
+type publishedView struct{ view View }
+
 // View returns the view that new requests see, or nil while the node is sealed.
-func (r *Replica) View() *View { return r.view.Load() }
+func (r *Replica) View() *View {
+	published := r.published.Load()
+	if published == nil {
+		return nil
+	}
+	return &published.view
+}
 
 // StateIndex returns the index of the current view, or 0 while sealed.
 func (r *Replica) StateIndex() uint64 {
@@ -64,17 +74,17 @@ func (r *Replica) AwaitIndex(ctx context.Context, index uint64) error {
 func (r *Replica) publish(st *state.State) {
 	defer r.viewChanged.notify()
 	if st == nil {
-		r.view.Store(nil)
+		r.published.Store(nil)
 		for _, hook := range r.onSeal {
 			hook()
 		}
 		return
 	}
 	old := r.View()
-	next := &View{State: st}
-	next.noteTime(old)
+	next := &publishedView{view: View{State: st}}
+	next.view.noteTime(old)
 	for _, hook := range r.onView {
-		hook(old, next)
+		hook(old, &next.view)
 	}
 	// After a quorum recovery, this node may receive a snapshot that is older than its current
 	// state. The node's serving lease was granted for the state being replaced, so drop the lease
@@ -84,7 +94,7 @@ func (r *Replica) publish(st *state.State) {
 		r.store.Leases().StopServing()
 	}
 	r.store.Leases().NoteStoredTime(st.Time, st.Ahead)
-	r.view.Store(next)
+	r.published.Store(next)
 	if regressed {
 		r.store.Leases().Serve(r.StateIndex, r.AwaitIndex)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -17,7 +18,7 @@ func (t *Table) ForbidsCopy(v *keystate.KeyVersion, keys *keystate.Table) bool {
 // hasCopy reports whether another key can sign with the private key of one of k's versions. A lost copy doesn't count,
 // because a restore withholds it.
 func (tx *Txn) hasCopy(k *keystate.Key) (found bool) {
-	tx.keys.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
+	btree.Walk(tx.keys.VersionTree.Root(), func(_ []byte, v *keystate.KeyVersion) bool {
 		found = isCopy(v, tx.keys.Table, k.Mount, k.Name)
 		return found
 	})

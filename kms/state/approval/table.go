@@ -31,14 +31,14 @@ func (t *Table) Rule(mount, key string) *KeyRule {
 }
 
 // Rules returns the rules of all keys.
-func (t *Table) Rules() []*KeyRule { return t.rules.Values(nil) }
+func (t *Table) Rules() []*KeyRule { return btree.Values(t.rules, nil) }
 
 // Request returns a request, or nil.
 func (t *Table) Request(ref Ref) *Request { return t.requests.At(ref.path()) }
 
 // Requests returns the requests of a key, oldest first.
 func (t *Table) Requests(mount, key string) []*Request {
-	all := t.requests.Values(Ref{Mount: mount, Key: key}.path())
+	all := btree.Values(t.requests, Ref{Mount: mount, Key: key}.path())
 	slices.SortStableFunc(all, func(a, b *Request) int { return cmp.Compare(a.Created, b.Created) })
 	return all
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -82,7 +83,7 @@ func (t *Tree) KnowsRepair(r Repaired) bool {
 
 // OpenFindings counts the findings against all trees that nobody has acknowledged.
 func (t Table) OpenFindings() (open int) {
-	for _, tree := range t.trees.Values(nil) {
+	for _, tree := range btree.Values(t.trees, nil) {
 		for _, f := range tree.Findings {
 			if f.Acknowledged == nil {
 				open++

@@ -93,7 +93,7 @@ func (t Table) ByID(id string) *Tree { return t.trees.At([]byte(id)) }
 
 // All returns the trees in the order in which they began.
 func (t Table) All() []*Tree {
-	all := t.trees.Values(nil)
+	all := btree.Values(t.trees, nil)
 	slices.SortFunc(all, func(a, b *Tree) int { return cmp.Compare(a.Number, b.Number) })
 	return all
 }
@@ -105,7 +105,7 @@ func (t Table) OfNode(node string) []*Tree {
 
 // Current returns the tree that an incarnation of a node adds to, or nil.
 func (t Table) Current(node, incarnation string) *Tree {
-	for _, tree := range t.trees.Values(nil) {
+	for _, tree := range btree.Values(t.trees, nil) {
 		if tree.Node == node && tree.Incarnation == incarnation && !tree.Ended {
 			return tree
 		}

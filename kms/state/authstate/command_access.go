@@ -1,6 +1,7 @@
 package authstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -121,7 +122,7 @@ func (tx *Txn) putPolicy(p *Policy) {
 
 // MoveQuotas gives each rate limit that names a mount by its path in before that mount's current path.
 func (tx *Txn) MoveQuotas(before mounts.Table) {
-	for _, old := range tx.QuotaTree.Values(nil) {
+	for _, old := range btree.Values(tx.QuotaTree, nil) {
 		if q := old.moved(before, *tx.Mounts); q != old {
 			tx.quotas.Insert([]byte(q.Name), q)
 		}

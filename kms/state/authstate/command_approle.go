@@ -1,6 +1,7 @@
 package authstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -89,7 +90,7 @@ func (tx *Txn) RemoveRole(name string) bool {
 		return false
 	}
 	tx.roleIDs.Delete([]byte(r.RoleID))
-	for _, s := range tx.SecretIDTree.Values(SecretPath(name, nil)) {
+	for _, s := range btree.Values(tx.SecretIDTree, SecretPath(name, nil)) {
 		tx.removeSecretID(s)
 	}
 	return true
@@ -211,7 +212,7 @@ func (tx *Txn) removeSecretID(s *SecretID) {
 // expireSecretIDs removes up to ExpireBatch expired secret IDs. It judges expiry by the time in the replicated state.
 func (tx *Txn) expireSecretIDs() {
 	for range ExpireBatch {
-		first, _, ok := tx.secretExpiries.Root().Minimum()
+		first, _, ok := btree.Minimum(tx.secretExpiries.Root())
 		if !ok || stored.PathTime(first) > tx.Time {
 			return
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -214,7 +215,7 @@ func (s *Table) ExternalRole(name string) *ExternalRole { return s.ExternalRoleT
 
 // ExternalRoles returns a mount's roles in the order of their names.
 func (s *Table) ExternalRoles(m *mounts.Mount) []*ExternalRole {
-	return s.ExternalRoleTree.Values([]byte(m.UUID + "/"))
+	return btree.Values(s.ExternalRoleTree, []byte(m.UUID+"/"))
 }
 
 // ExternalConfig returns a mount's settings, or nil if none were written.

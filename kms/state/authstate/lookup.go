@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
@@ -13,14 +14,14 @@ import (
 func (s *Table) TokenRole(name string) *TokenRole { return s.TokenRoleTree.At([]byte(name)) }
 
 // TokenRoleNames returns the names of the token roles, sorted.
-func (s *Table) TokenRoleNames() []string { return s.TokenRoleTree.Names() }
+func (s *Table) TokenRoleNames() []string { return btree.Names(s.TokenRoleTree) }
 
 // Quota returns the named rate limit, or nil.
 func (s *Table) Quota(name string) *Quota { return s.QuotaTree.At([]byte(name)) }
 
 // Quotas calls fn for each rate limit, in the order of their names.
 func (s *Table) Quotas(fn func(*Quota)) {
-	s.QuotaTree.Root().Walk(func(_ []byte, q *Quota) bool { fn(q); return false })
+	btree.Walk(s.QuotaTree.Root(), func(_ []byte, q *Quota) bool { fn(q); return false })
 }
 
 // SameQuotas reports whether no rate limit was written or deleted between states s and o.
@@ -36,7 +37,7 @@ func (s *Table) TokenByAccessor(accessor string) *Token {
 		return nil
 	}
 	var found *Token
-	s.TokenTree.Root().WalkPrefix(prefix, func(_ []byte, t *Token) bool {
+	btree.WalkPrefix(s.TokenTree.Root(), prefix, func(_ []byte, t *Token) bool {
 		if t.Accessor == accessor {
 			found = t
 		}
@@ -58,7 +59,7 @@ func (s *Table) Sessions(parent []byte, now int64) (n int) {
 // Accessors returns the sorted accessors of all tokens that have not reached their use limit.
 func (s *Table) Accessors() []string {
 	out := make([]string, 0, s.TokenTree.Len())
-	s.TokenTree.Root().Walk(func(_ []byte, t *Token) bool {
+	btree.Walk(s.TokenTree.Root(), func(_ []byte, t *Token) bool {
 		if !t.Exhausted() {
 			out = append(out, t.Accessor)
 		}
@@ -70,7 +71,7 @@ func (s *Table) Accessors() []string {
 
 // CountTokens returns the number of selected tokens. It scans all of them.
 func (s *Table) CountTokens(selected func(*Token) bool) (n int) {
-	s.TokenTree.Root().Walk(func(_ []byte, t *Token) bool {
+	btree.Walk(s.TokenTree.Root(), func(_ []byte, t *Token) bool {
 		if selected(t) {
 			n++
 		}
@@ -83,7 +84,7 @@ func (s *Table) CountTokens(selected func(*Token) bool) (n int) {
 func (s *Table) Policy(name string) *Policy { return s.PolicyTree.At([]byte(name)) }
 
 // PolicyNames returns the sorted names of the stored policies.
-func (s *Table) PolicyNames() []string { return s.PolicyTree.Names() }
+func (s *Table) PolicyNames() []string { return btree.Names(s.PolicyTree) }
 
 // SamePolicies reports whether no policy changed between states s and o, so that compiled policies can be reused.
 func (s *Table) SamePolicies(o *Table) bool {
@@ -114,7 +115,7 @@ func (s *Table) PolicyRevision(names []string) uint64 {
 func (s *Table) Application(name string) *Application { return s.ApplicationTree.At([]byte(name)) }
 
 // ApplicationNames returns the names of the applications, sorted.
-func (s *Table) ApplicationNames() []string { return s.ApplicationTree.Names() }
+func (s *Table) ApplicationNames() []string { return btree.Names(s.ApplicationTree) }
 
 // AppRole returns the named role, or nil.
 func (s *Table) AppRole(name string) *AppRole { return s.AppRoleTree.At([]byte(name)) }
@@ -131,7 +132,7 @@ func (s *Table) AppRoleByID(id string) *AppRole {
 // AppRoleNames returns the names of a mount's roles, sorted and without their prefix.
 func (s *Table) AppRoleNames(m *mounts.Mount) []string {
 	var names []string
-	for _, r := range s.AppRoleTree.Values([]byte(m.RoleName(""))) {
+	for _, r := range btree.Values(s.AppRoleTree, []byte(m.RoleName(""))) {
 		if mount, name := mounts.CutRoleName(r.Name); mount == m.UUID {
 			names = append(names, name)
 		}
@@ -150,10 +151,10 @@ func (s *Table) RolesOf(application string) (names []string) {
 }
 
 func (s *Table) eachRole(fn func(role, application string)) {
-	for _, r := range s.AppRoleTree.Values(nil) {
+	for _, r := range btree.Values(s.AppRoleTree, nil) {
 		fn(r.Name, r.Application)
 	}
-	for _, r := range s.ExternalRoleTree.Values(nil) {
+	for _, r := range btree.Values(s.ExternalRoleTree, nil) {
 		fn(r.Name, r.Application)
 	}
 }
@@ -169,7 +170,7 @@ func (s *Table) SecretIDByAccessor(role, accessor string) (found *SecretID) {
 	if !ok {
 		return nil
 	}
-	s.SecretIDTree.Root().WalkPrefix(SecretPath(role, prefix), func(_ []byte, id *SecretID) bool {
+	btree.WalkPrefix(s.SecretIDTree.Root(), SecretPath(role, prefix), func(_ []byte, id *SecretID) bool {
 		if id.Accessor == accessor {
 			found = id
 		}
@@ -180,22 +181,22 @@ func (s *Table) SecretIDByAccessor(role, accessor string) (found *SecretID) {
 
 // SecretIDs calls fn for each of a role's secret IDs, including expired ones.
 func (s *Table) SecretIDs(role string, fn func(*SecretID)) {
-	s.SecretIDTree.Root().WalkPrefix(SecretPath(role, nil), func(_ []byte, id *SecretID) bool { fn(id); return false })
+	btree.WalkPrefix(s.SecretIDTree.Root(), SecretPath(role, nil), func(_ []byte, id *SecretID) bool { fn(id); return false })
 }
 
 // ApplicationNamesAfter returns a page of ApplicationNames.
 func (s *Table) ApplicationNamesAfter(after string, limit int) []string {
-	return s.ApplicationTree.NamesAfter("", after, limit, func(*Application) bool { return true })
+	return btree.NamesAfter(s.ApplicationTree, "", after, limit, func(*Application) bool { return true })
 }
 
 // AccessorsAfter returns a page of Accessors.
 func (s *Table) AccessorsAfter(after string, limit int) []string {
 	// Accessors of earlier builds have an index. The others begin with their token's hash in hex, so
 	// the tree of tokens has them in order, unless two hashes share all of those bytes.
-	indexed := s.AccessorIndex.NamesAfter("", after, limit, func(hash []byte) bool { return !s.Token(hash).Exhausted() })
+	indexed := btree.NamesAfter(s.AccessorIndex, "", after, limit, func(hash []byte) bool { return !s.Token(hash).Exhausted() })
 	var embedded []string
 	var last []byte
-	s.TokenTree.Root().WalkFrom(hashBefore(after), func(hash []byte, t *Token) bool {
+	btree.WalkFrom(s.TokenTree.Root(), hashBefore(after), func(hash []byte, t *Token) bool {
 		if len(embedded) >= limit && !bytes.HasPrefix(hash, last) {
 			return true
 		}

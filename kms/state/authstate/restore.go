@@ -35,16 +35,16 @@ type merger struct {
 // mergeDefinitions restores policies, token roles and quotas. Reverting them is safe,
 // because none grants access without a credential. Records created after the backup are kept.
 func (m *merger) mergeDefinitions() {
-	m.backup.PolicyTree.Root().Walk(func(path []byte, o *Policy) bool {
+	btree.Walk(m.backup.PolicyTree.Root(), func(path []byte, o *Policy) bool {
 		if own, there := m.policies.Get(path); m.report.Policies.NeedsRestore(o.Name, there, there && own.Text == o.Text) {
 			m.putPolicy(&Policy{Name: o.Name, Text: o.Text, Updated: m.Time})
 		}
 		return false
 	})
-	for _, r := range m.backup.TokenRoleTree.Values(nil) {
+	for _, r := range btree.Values(m.backup.TokenRoleTree, nil) {
 		revert(m.roles, r.Name, r, &m.report.TokenRoles)
 	}
-	for _, q := range m.backup.QuotaTree.Values(nil) {
+	for _, q := range btree.Values(m.backup.QuotaTree, nil) {
 		revert(m.quotas, q.Name, q.moved(m.backup.Mounts, *m.Mounts), &m.report.Quotas) // a restore undoes no move
 	}
 }
@@ -62,7 +62,7 @@ const RestoredBlock = "restored from a backup after it was deleted; unblock it t
 // mergeApplications restores application settings. An application blocked in the cluster or the backup stays blocked. A
 // deleted application is restored as blocked, because deleting it revoked all its access.
 func (m *merger) mergeApplications() {
-	m.backup.ApplicationTree.Root().Walk(func(path []byte, o *Application) bool {
+	btree.Walk(m.backup.ApplicationTree.Root(), func(path []byte, o *Application) bool {
 		a := *o
 		own, there := m.applications.Get(path)
 		held := there && own.Blocked != 0 && o.Blocked == 0 // true if the application was blocked after the backup
@@ -96,7 +96,7 @@ func (m *merger) mergeApplications() {
 // without a secret ID is allowed only if both the cluster and the backup allow it. A role is never moved out of a
 // blocked application, because its secret IDs could then log in again.
 func (m *merger) mergeAppRoles() {
-	m.backup.AppRoleTree.Root().Walk(func(path []byte, o *AppRole) bool {
+	btree.Walk(m.backup.AppRoleTree.Root(), func(path []byte, o *AppRole) bool {
 		r := *o
 		label := m.backup.Mounts.RoleLabel(r.Name)
 		if mountOfRole(m.Txn, r.Name) == nil {
@@ -139,13 +139,13 @@ func (m *merger) blocked(application string) bool {
 // mergeSecretIDs keeps only the secret IDs that exist in both the cluster and the backup. Removed secret IDs are never
 // restored. Those created after the backup are revoked, because their holders are unknown after a restore.
 func (m *merger) mergeSecretIDs() {
-	for _, s := range m.SecretIDTree.Values(nil) {
+	for _, s := range btree.Values(m.SecretIDTree, nil) {
 		if m.backup.SecretID(s.Role, s.Hash) == nil {
 			m.removeSecretID(s)
 			m.report.SecretIDs.Revoked.Add(s.Accessor)
 		}
 	}
-	for _, s := range m.backup.SecretIDTree.Values(nil) {
+	for _, s := range btree.Values(m.backup.SecretIDTree, nil) {
 		if m.SecretID(s.Role, s.Hash) == nil && !s.Expired(m.Time) {
 			m.report.SecretIDs.Withheld.Add(s.Accessor)
 		}
@@ -164,13 +164,13 @@ func (m *merger) mergeTokens(caller []byte) {
 		}
 		hash = t.Parent
 	}
-	for _, t := range m.TokenTree.Values(nil) {
+	for _, t := range btree.Values(m.TokenTree, nil) {
 		if m.backup.Token(t.Hash) == nil && !chain[string(t.Hash)] {
 			m.removeTree(t.Hash) // this also removes t's descendants, which are newer than t
 			m.report.Tokens.Revoked.Add(t.Accessor)
 		}
 	}
-	for _, t := range m.backup.TokenTree.Values(nil) {
+	for _, t := range btree.Values(m.backup.TokenTree, nil) {
 		if m.Token(t.Hash) == nil && !t.Expired(m.Time) {
 			m.report.Tokens.Withheld.Add(t.Accessor)
 		}
@@ -186,7 +186,7 @@ func (tx *Txn) BlockApplications(t *tombstone.Set, report *clusterstate.Disaster
 	for _, name := range t.Allowed {
 		since[name] = 0
 	}
-	for _, old := range tx.ApplicationTree.Values(nil) {
+	for _, old := range btree.Values(tx.ApplicationTree, nil) {
 		at, known := since[old.Name]
 		next := *old
 		next.Blocked, next.Reason = at, "blocked after the backup that was restored"
@@ -218,7 +218,7 @@ func (tx *Txn) DropCredentials(report *clusterstate.DisasterReport) {
 	empty := NewTable()
 	tx.TokenTree, tx.AccessorIndex, tx.TokenExpiryIndex = empty.TokenTree, empty.AccessorIndex, empty.TokenExpiryIndex
 	tx.TokenGroupIndex, tx.SecretIDTree, tx.SecretExpiryIndex = empty.TokenGroupIndex, empty.SecretIDTree, empty.SecretExpiryIndex
-	for _, old := range tx.AppRoleTree.Values(nil) {
+	for _, old := range btree.Values(tx.AppRoleTree, nil) {
 		if old.NoSecretID {
 			role := *old
 			role.NoSecretID = false

@@ -1,6 +1,7 @@
 package authstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 )
@@ -10,7 +11,7 @@ import (
 // back closed. The settings of the tokens revert only while a role admits the same callers as in the
 // backup, who alone were granted them.
 func (m *merger) mergeExternal() {
-	for _, o := range m.backup.ExternalConfigTree.Values(nil) {
+	for _, o := range btree.Values(m.backup.ExternalConfigTree, nil) {
 		mount := m.Mounts.Live(o.Mount)
 		if mount == nil {
 			continue
@@ -24,7 +25,7 @@ func (m *merger) mergeExternal() {
 			m.report.Settings.Withheld.Add(mount.Path + "config")
 		}
 	}
-	for _, o := range m.backup.ExternalRoleTree.Values(nil) {
+	for _, o := range btree.Values(m.backup.ExternalRoleTree, nil) {
 		m.mergeExternalRole(o)
 	}
 }
@@ -83,7 +84,7 @@ func sameSettings(a, b *ExternalConfig) bool {
 // closeExternalRoles closes every role for a disaster-recovery restore. The backup cannot know which
 // were narrowed or deleted after it.
 func (tx *Txn) closeExternalRoles(report *clusterstate.DisasterReport) {
-	for _, old := range tx.ExternalRoleTree.Values(nil) {
+	for _, old := range btree.Values(tx.ExternalRoleTree, nil) {
 		r := *old
 		r.Closed = true
 		tx.externalRoles.Insert([]byte(r.Name), &r)

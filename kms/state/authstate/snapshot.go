@@ -74,7 +74,7 @@ func (tx *Txn) TokenSection(format int, run func(...func())) stored.Section {
 func (tx *Txn) writeTokens(enc *codec.Encoder) (err error) {
 	var page tokenPageWriter
 	left, inPage := tx.tokens.Len(), 0
-	tx.tokens.Root().Walk(func(_ []byte, v *Token) bool {
+	btree.Walk(tx.tokens.Root(), func(_ []byte, v *Token) bool {
 		page.Add(v)
 		left--
 		if inPage++; inPage == tokensPerPage || left == 0 {

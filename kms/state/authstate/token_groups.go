@@ -88,7 +88,7 @@ func (g group) key(bound uint32) []byte { return binary.BigEndian.AppendUint32(s
 
 // chunkFor returns the chunk of g in which head belongs. The chunk is empty if it doesn't exist yet.
 func (tx *Txn) chunkFor(g group, head uint32) (key []byte, heads []uint32) {
-	tx.tokenGroups.Root().WalkFrom(g.key(head), func(k []byte, chunk []uint32) bool {
+	btree.WalkFrom(tx.tokenGroups.Root(), g.key(head), func(k []byte, chunk []uint32) bool {
 		if bytes.HasPrefix(k, g) {
 			key, heads = k, chunk
 		}
@@ -165,15 +165,15 @@ func groupIndex(all []*Token) *btree.Tree[[]uint32] {
 // length is proportional to the size of the group.
 func (s *Table) candidates(g group) (tokens []*Token) {
 	if g == nil {
-		return s.TokenTree.Values(nil)
+		return btree.Values(s.TokenTree, nil)
 	}
-	heads := slices.Concat(s.TokenGroupIndex.Values(g)...)
+	heads := slices.Concat(btree.Values(s.TokenGroupIndex, g)...)
 	if len(heads) > s.TokenTree.Len()/4 { // a scan is faster than this many lookups
-		return s.TokenTree.Values(nil)
+		return btree.Values(s.TokenTree, nil)
 	}
 	slices.Sort(heads) // an auth method's group has the chunks of several roles
 	for _, head := range slices.Compact(heads) {
-		tokens = append(tokens, s.TokenTree.Values(binary.BigEndian.AppendUint32(nil, head))...)
+		tokens = append(tokens, btree.Values(s.TokenTree, binary.BigEndian.AppendUint32(nil, head))...)
 	}
 	return tokens
 }

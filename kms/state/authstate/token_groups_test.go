@@ -48,12 +48,12 @@ func checkGroups(t *testing.T, when string, s Table) {
 		{loginGroup("auth/ci/login", ""), func(t *Token) bool { return t.Path == "auth/ci/login" }},
 	} {
 		other := func(t *Token) bool { return !c.selected(t) }
-		got, want := slices.DeleteFunc(s.candidates(c.group), other), slices.DeleteFunc(s.TokenTree.Values(nil), other)
+		got, want := slices.DeleteFunc(s.candidates(c.group), other), slices.DeleteFunc(btree.Values(s.TokenTree, nil), other)
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: the group %q has %d tokens, and a scan finds %d", when, c.group, len(got), len(want))
 		}
 	}
-	got, want := len(slices.Concat(s.TokenGroupIndex.Values(nil)...)), 3*s.CountTokens(func(t *Token) bool { return t.Role != "" })
+	got, want := len(slices.Concat(btree.Values(s.TokenGroupIndex, nil)...)), 3*s.CountTokens(func(t *Token) bool { return t.Role != "" })
 	if got != want {
 		t.Errorf("%s: the index has %d heads, want %d", when, got, want)
 	}
@@ -76,7 +76,7 @@ func TestGroupsAgreeWithAScan(t *testing.T) {
 		}
 		checkGroups(t, fmt.Sprint("after round ", round), *tx.Table)
 		if round == 1 {
-			tx.TokenGroupIndex = groupIndex(tx.TokenTree.Values(nil))
+			tx.TokenGroupIndex = groupIndex(btree.Values(tx.TokenTree, nil))
 			checkGroups(t, "after rebuilding", *tx.Table)
 		}
 	}
@@ -127,7 +127,7 @@ func TestChildrenAgreeWithAScan(t *testing.T) {
 	check := func(when string) {
 		t.Helper()
 		for i, parent := range parents {
-			want := slices.DeleteFunc(tx.TokenTree.Values(nil), func(t *Token) bool { return !slices.Equal(t.Parent, parent) })
+			want := slices.DeleteFunc(btree.Values(tx.TokenTree, nil), func(t *Token) bool { return !slices.Equal(t.Parent, parent) })
 			if got := tx.childrenOf(parent); !slices.Equal(got, want) {
 				t.Errorf("%s: parent %d has %d children, and a scan finds %d", when, i, len(got), len(want))
 			}
@@ -135,8 +135,8 @@ func TestChildrenAgreeWithAScan(t *testing.T) {
 				t.Errorf("%s: parent %d yields %d children, and a scan finds %d", when, i, len(got), len(want))
 			}
 		}
-		rebuilt := groupIndex(tx.TokenTree.Values(nil))
-		if !slices.Equal(slices.Concat(tx.TokenGroupIndex.Values(nil)...), slices.Concat(rebuilt.Values(nil)...)) {
+		rebuilt := groupIndex(btree.Values(tx.TokenTree, nil))
+		if !slices.Equal(slices.Concat(btree.Values(tx.TokenGroupIndex, nil)...), slices.Concat(btree.Values(rebuilt, nil)...)) {
 			t.Errorf("%s: the index differs from a rebuilt one", when)
 		}
 	}

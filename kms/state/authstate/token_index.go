@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -39,7 +40,7 @@ func (tx *Txn) orphanChildren(hash []byte, selected func(*Token) bool) {
 // an expired token is refused whether or not it has been removed.
 func (tx *Txn) expireTokens() {
 	for range ExpireBatch {
-		first, _, ok := tx.tokenExpiries.Root().Minimum()
+		first, _, ok := btree.Minimum(tx.tokenExpiries.Root())
 		if !ok || stored.PathTime(first) > tx.Time {
 			return
 		}
@@ -62,10 +63,10 @@ func (s *Table) Children(hash []byte) iter.Seq[*Token] {
 			return stopped
 		}
 
-		s.TokenGroupIndex.Root().WalkPrefix(parentGroup(hash), func(_ []byte, heads []uint32) bool {
+		btree.WalkPrefix(s.TokenGroupIndex.Root(), parentGroup(hash), func(_ []byte, heads []uint32) bool {
 			for i := 0; i < len(heads) && !stopped; i++ {
 				if i == 0 || heads[i] != heads[i-1] {
-					s.TokenTree.Root().WalkPrefix(binary.BigEndian.AppendUint32(nil, heads[i]), visit)
+					btree.WalkPrefix(s.TokenTree.Root(), binary.BigEndian.AppendUint32(nil, heads[i]), visit)
 				}
 			}
 			return stopped

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -51,7 +52,7 @@ func (tx *Txn) shareWithSibling(t *Token) {
 			sibling = heads[0]
 		}
 	})
-	tx.tokens.Root().WalkFrom(binary.BigEndian.AppendUint32(nil, sibling), func(_ []byte, like *Token) bool {
+	btree.WalkFrom(tx.tokens.Root(), binary.BigEndian.AppendUint32(nil, sibling), func(_ []byte, like *Token) bool {
 		t.share(like)
 		return true
 	})

@@ -13,7 +13,7 @@ import (
 
 // checkShape verifies the layout of a subtree and returns its height.
 func checkShape(t *testing.T, n *Node[int], root bool) (height int) {
-	if size := len(n.entries); size > maxEntries || !root && size < minEntries || !n.isLeaf() && size < 2 {
+	if size := len(n.entries); size > maxEntries || !root && size < minEntries || !isLeaf(n) && size < 2 {
 		t.Fatalf("a node of %d entries", size)
 	}
 	for _, e := range n.entries[len(n.entries):cap(n.entries)] {
@@ -50,18 +50,18 @@ func check(t *testing.T, tree *Tree[int], model map[string]int, probes ...string
 		got = append(got, string(key))
 		return false
 	}
-	if root.Walk(collect); !slices.Equal(got, keys) || tree.Len() != len(keys) {
+	if Walk(root, collect); !slices.Equal(got, keys) || tree.Len() != len(keys) {
 		t.Fatalf("walked %d keys of %d, want %d", len(got), tree.Len(), len(keys))
 	}
-	first, _, hasFirst := root.Minimum()
-	last, _, hasLast := root.Maximum()
+	first, _, hasFirst := Minimum(root)
+	last, _, hasLast := Maximum(root)
 	if some := len(keys) > 0; hasFirst != some || hasLast != some || some && (string(first) != keys[0] || string(last) != keys[len(keys)-1]) {
 		t.Fatalf("minimum %q, maximum %q", first, last)
 	}
 	for _, probe := range probes {
 		from, _ := slices.BinarySearch(keys, probe)
 		got = nil
-		root.WalkFrom([]byte(probe), func(key []byte, value int) bool { return collect(key, value) || len(got) == 40 })
+		WalkFrom(root, []byte(probe), func(key []byte, value int) bool { return collect(key, value) || len(got) == 40 })
 		if want := keys[from:min(from+40, len(keys))]; !slices.Equal(got, want) {
 			t.Fatalf("from %q: %q, want %q", probe, got, want)
 		}
@@ -70,7 +70,7 @@ func check(t *testing.T, tree *Tree[int], model map[string]int, probes ...string
 			to++
 		}
 		got = nil
-		if root.WalkPrefix([]byte(probe), collect); !slices.Equal(got, keys[from:to]) {
+		if WalkPrefix(root, []byte(probe), collect); !slices.Equal(got, keys[from:to]) {
 			t.Fatalf("under %q: %q, want %q", probe, got, keys[from:to])
 		}
 	}
@@ -125,7 +125,7 @@ func TestFromSortedAndEmptiedFromEitherEnd(t *testing.T) {
 			model[key] = i
 			return []byte(key), i
 		})
-		for _, end := range []func(*Node[int]) ([]byte, int, bool){(*Node[int]).Minimum, (*Node[int]).Maximum} {
+		for _, end := range []func(*Node[int]) ([]byte, int, bool){Minimum[int], Maximum[int]} {
 			tx := Begin(tree)
 			for i := range count {
 				key, _, _ := end(tx.Root())

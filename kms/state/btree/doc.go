@@ -9,5 +9,8 @@
 // A Tree is immutable and safe for concurrent reads. Two trees with the same entries may differ in
 // shape, but they give the same results.
 //
+// Only the most common operations are methods. Go compiles a generic type's methods again in every package that can
+// reach the type, but it compiles a generic function only where it is called. Add new operations as functions.
+//
 // Start with node.go (layout and lookups), then txn.go (changes).
 package btree

@@ -20,14 +20,14 @@ type entry[T any] struct {
 	child *Node[T]
 }
 
-func (n *Node[T]) isLeaf() bool { return len(n.entries) == 0 || n.entries[0].child == nil }
+func isLeaf[T any](n *Node[T]) bool { return len(n.entries) == 0 || n.entries[0].child == nil }
 
 // link returns the entry that points to n from its parent.
-func (n *Node[T]) link() entry[T] { return entry[T]{key: n.entries[0].key, child: n} }
+func link[T any](n *Node[T]) entry[T] { return entry[T]{key: n.entries[0].key, child: n} }
 
 // search returns the position of the last entry that sorts at or before key, or -1 if there is
 // none. The second result reports an exact match.
-func (n *Node[T]) search(key []byte) (i int, equal bool) {
+func search[T any](n *Node[T], key []byte) (i int, equal bool) {
 	low, high := 0, len(n.entries)
 	for low < high {
 		middle := (low + high) / 2
@@ -43,10 +43,10 @@ func (n *Node[T]) search(key []byte) (i int, equal bool) {
 	return low - 1, false
 }
 
-// Get returns the value of key, and whether there is one.
-func (n *Node[T]) Get(key []byte) (value T, ok bool) {
+// get returns the value of key, and whether there is one.
+func get[T any](n *Node[T], key []byte) (value T, ok bool) {
 	for n != nil {
-		i, equal := n.search(key)
+		i, equal := search(n, key)
 		if i < 0 {
 			break
 		}
@@ -60,45 +60,47 @@ func (n *Node[T]) Get(key []byte) (value T, ok bool) {
 }
 
 // Minimum returns the entry with the smallest key; ok is false if there is none.
-func (n *Node[T]) Minimum() (key []byte, value T, ok bool) {
+func Minimum[T any](n *Node[T]) (key []byte, value T, ok bool) {
 	if len(n.entries) == 0 {
 		return nil, value, false
 	}
 	e := &n.entries[0]
 	if e.child != nil {
-		return e.child.Minimum()
+		return Minimum(e.child)
 	}
 	return e.key, e.value, true
 }
 
 // Maximum returns the entry with the greatest key; ok is false if there is none.
-func (n *Node[T]) Maximum() (key []byte, value T, ok bool) {
+func Maximum[T any](n *Node[T]) (key []byte, value T, ok bool) {
 	if len(n.entries) == 0 {
 		return nil, value, false
 	}
 	e := &n.entries[len(n.entries)-1]
 	if e.child != nil {
-		return e.child.Maximum()
+		return Maximum(e.child)
 	}
 	return e.key, e.value, true
 }
 
 // Walk calls fn for each entry in key order, until fn returns true.
-func (n *Node[T]) Walk(fn func(key []byte, value T) (stop bool)) { n.walk(nil, fn) }
+func Walk[T any](n *Node[T], fn func(key []byte, value T) (stop bool)) { walk(n, nil, fn) }
 
 // WalkFrom is like Walk, but skips the keys that sort before the given key.
-func (n *Node[T]) WalkFrom(first []byte, fn func(key []byte, value T) (stop bool)) { n.walk(first, fn) }
-
-// WalkPrefix is Walk over the keys that begin with prefix.
-func (n *Node[T]) WalkPrefix(prefix []byte, fn func(key []byte, value T) (stop bool)) {
-	n.walk(prefix, func(key []byte, value T) bool { return !bytes.HasPrefix(key, prefix) || fn(key, value) })
+func WalkFrom[T any](n *Node[T], first []byte, fn func(key []byte, value T) (stop bool)) {
+	walk(n, first, fn)
 }
 
-func (n *Node[T]) walk(first []byte, fn func([]byte, T) bool) (stopped bool) {
+// WalkPrefix is Walk over the keys that begin with prefix.
+func WalkPrefix[T any](n *Node[T], prefix []byte, fn func(key []byte, value T) (stop bool)) {
+	walk(n, prefix, func(key []byte, value T) bool { return !bytes.HasPrefix(key, prefix) || fn(key, value) })
+}
+
+func walk[T any](n *Node[T], first []byte, fn func([]byte, T) bool) (stopped bool) {
 	start := 0
 	if len(first) > 0 {
-		i, equal := n.search(first)
-		if i < 0 || !equal && n.isLeaf() {
+		i, equal := search(n, first)
+		if i < 0 || !equal && isLeaf(n) {
 			i++
 		}
 		start = i
@@ -107,7 +109,7 @@ func (n *Node[T]) walk(first []byte, fn func([]byte, T) bool) (stopped bool) {
 		if e.child == nil {
 			stopped = fn(e.key, e.value)
 		} else {
-			stopped = e.child.walk(first, fn)
+			stopped = walk(e.child, first, fn)
 		}
 		if stopped {
 			return true

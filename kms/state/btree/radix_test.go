@@ -31,10 +31,10 @@ func TestSameResultsAsARadixTree(t *testing.T) {
 		} else {
 			same(fmt.Sprint(ours.Insert(key, i)), fmt.Sprint(theirs.Insert(key, i)))
 		}
-		same(fmt.Sprint(ours.Root().Minimum()), fmt.Sprint(theirs.Root().Minimum()))
-		same(fmt.Sprint(ours.Root().Maximum()), fmt.Sprint(theirs.Root().Maximum()))
+		same(fmt.Sprint(Minimum(ours.Root())), fmt.Sprint(theirs.Root().Minimum()))
+		same(fmt.Sprint(Maximum(ours.Root())), fmt.Sprint(theirs.Root().Maximum()))
 		var got, want []int
-		ours.Root().WalkPrefix(key, func(_ []byte, v int) bool { got = append(got, v); return false })
+		WalkPrefix(ours.Root(), key, func(_ []byte, v int) bool { got = append(got, v); return false })
 		theirs.Root().WalkPrefix(key, func(_ []byte, v int) bool { want = append(want, v); return false })
 		if !slices.Equal(got, want) {
 			t.Fatalf("under %q: %v, want %v", key, got, want)

@@ -24,7 +24,7 @@ func FromSorted[T any](count int, at func(i int) (key []byte, value T)) *Tree[T]
 	})
 	for len(level) > 1 {
 		below := level
-		level = pack(len(below), func(i int) entry[T] { return below[i].link() })
+		level = pack(len(below), func(i int) entry[T] { return link(below[i]) })
 	}
 	return &Tree[T]{root: level[0], size: count}
 }
@@ -51,30 +51,30 @@ func (t *Tree[T]) Len() int { return t.size }
 func (t *Tree[T]) Root() *Node[T] { return t.root }
 
 // Get returns the value of key, and whether there is one.
-func (t *Tree[T]) Get(key []byte) (T, bool) { return t.root.Get(key) }
+func (t *Tree[T]) Get(key []byte) (T, bool) { return get(t.root, key) }
 
 // At returns the value of key, or the zero value.
 func (t *Tree[T]) At(key []byte) T {
-	value, _ := t.root.Get(key)
+	value, _ := get(t.root, key)
 	return value
 }
 
 // Values returns, in order, the values whose keys begin with prefix.
-func (t *Tree[T]) Values(prefix []byte) (all []T) {
-	t.root.WalkPrefix(prefix, func(_ []byte, v T) bool { all = append(all, v); return false })
+func Values[T any](t *Tree[T], prefix []byte) (all []T) {
+	WalkPrefix(t.root, prefix, func(_ []byte, v T) bool { all = append(all, v); return false })
 	return all
 }
 
 // Names returns all keys, in order.
-func (t *Tree[T]) Names() (names []string) {
-	t.root.Walk(func(key []byte, _ T) bool { names = append(names, string(key)); return false })
+func Names[T any](t *Tree[T]) (names []string) {
+	Walk(t.root, func(key []byte, _ T) bool { names = append(names, string(key)); return false })
 	return names
 }
 
 // NamesAfter pages through the entries whose keys are prefix and a name. It returns the first limit
 // listed names that are greater than after, and starts there, so paging takes linear time.
-func (t *Tree[T]) NamesAfter(prefix, after string, limit int, listed func(T) bool) (names []string) {
-	t.root.WalkFrom([]byte(prefix+after), func(key []byte, value T) bool {
+func NamesAfter[T any](t *Tree[T], prefix, after string, limit int, listed func(T) bool) (names []string) {
+	WalkFrom(t.root, []byte(prefix+after), func(key []byte, value T) bool {
 		name, ok := strings.CutPrefix(string(key), prefix)
 		if ok && name != after && listed(value) {
 			names = append(names, name)

@@ -51,21 +51,21 @@ func (t *Txn[T]) Commit() *Tree[T] {
 // Insert sets the value of key and returns the previous value, if any. The tree keeps the key slice
 // without copying it.
 func (t *Txn[T]) Insert(key []byte, value T) (old T, replaced bool) {
-	root := t.writableRoot()
-	if old, replaced = t.insert(root, key, value); !replaced {
+	root := writableRoot(t)
+	if old, replaced = insert(t, root, key, value); !replaced {
 		(*t.tree).size++
 	}
 	if len(root.entries) > maxEntries {
-		(*t.tree).root = &Node[T]{owner: t.batch.owner, entries: []entry[T]{root.link()}}
-		t.split((*t.tree).root, 0)
+		(*t.tree).root = &Node[T]{owner: t.batch.owner, entries: []entry[T]{link(root)}}
+		split(t, (*t.tree).root, 0)
 	}
 	return old, replaced
 }
 
 // insert adds to the writable node n, and may leave it one entry over capacity.
-func (t *Txn[T]) insert(n *Node[T], key []byte, value T) (old T, replaced bool) {
-	i, equal := n.search(key)
-	if n.isLeaf() {
+func insert[T any](t *Txn[T], n *Node[T], key []byte, value T) (old T, replaced bool) {
+	i, equal := search(n, key)
+	if isLeaf(n) {
 		if equal {
 			old, n.entries[i] = n.entries[i].value, entry[T]{key: key, value: value}
 		} else {
@@ -74,11 +74,11 @@ func (t *Txn[T]) insert(n *Node[T], key []byte, value T) (old T, replaced bool) 
 		return old, equal
 	}
 	i = max(i, 0)
-	child := t.writable(n.entries[i].child)
-	old, replaced = t.insert(child, key, value)
-	n.entries[i] = child.link()
+	child := writable(t, n.entries[i].child)
+	old, replaced = insert(t, child, key, value)
+	n.entries[i] = link(child)
 	if len(child.entries) > maxEntries {
-		t.split(n, i)
+		split(t, n, i)
 	}
 	return old, replaced
 }
@@ -88,77 +88,77 @@ func (t *Txn[T]) Delete(key []byte) (old T, existed bool) {
 	if old, existed = t.Get(key); !existed {
 		return old, false
 	}
-	root := t.writableRoot()
-	t.delete(root, key)
+	root := writableRoot(t)
+	remove(t, root, key)
 	(*t.tree).size--
-	if len(root.entries) == 1 && !root.isLeaf() {
+	if len(root.entries) == 1 && !isLeaf(root) {
 		(*t.tree).root = root.entries[0].child
 	}
 	return old, true
 }
 
-// delete removes a key from the subtree rooted at n. The key must exist and the node must be
+// remove deletes a key from the subtree rooted at n. The key must exist and the node must be
 // writable. The node may end up one entry short of minEntries.
-func (t *Txn[T]) delete(n *Node[T], key []byte) {
-	i, _ := n.search(key)
-	if n.isLeaf() {
+func remove[T any](t *Txn[T], n *Node[T], key []byte) {
+	i, _ := search(n, key)
+	if isLeaf(n) {
 		n.entries = slices.Delete(n.entries, i, i+1)
 		return
 	}
-	child := t.writable(n.entries[i].child)
-	t.delete(child, key)
-	n.entries[i] = child.link()
+	child := writable(t, n.entries[i].child)
+	remove(t, child, key)
+	n.entries[i] = link(child)
 	if len(child.entries) < minEntries {
-		t.merge(n, max(i-1, 0))
+		merge(t, n, max(i-1, 0))
 	}
 }
 
 // split replaces child i of the writable parent by its two halves.
-func (t *Txn[T]) split(parent *Node[T], i int) {
+func split[T any](t *Txn[T], parent *Node[T], i int) {
 	entries := parent.entries[i].child.entries
 	half := len(entries) / 2
-	parent.entries = slices.Replace(parent.entries, i, i+1, t.newNode(entries[:half]).link(), t.newNode(entries[half:]).link())
+	parent.entries = slices.Replace(parent.entries, i, i+1, link(newNode(t, entries[:half])), link(newNode(t, entries[half:])))
 }
 
 // merge joins children i and i+1 of the writable parent, and splits the result evenly if it is too
 // large.
-func (t *Txn[T]) merge(parent *Node[T], i int) {
+func merge[T any](t *Txn[T], parent *Node[T], i int) {
 	both := &Node[T]{owner: t.batch.owner, entries: slices.Concat(parent.entries[i].child.entries, parent.entries[i+1].child.entries)}
-	parent.entries = slices.Replace(parent.entries, i, i+2, both.link())
+	parent.entries = slices.Replace(parent.entries, i, i+2, link(both))
 	if len(both.entries) > maxEntries {
-		t.split(parent, i)
+		split(t, parent, i)
 	}
 }
 
-func (t *Txn[T]) writableRoot() *Node[T] {
+func writableRoot[T any](t *Txn[T]) *Node[T] {
 	if t.batch.owner == nil {
 		t.batch.owner = new(owner)
 	}
 	if old := *t.tree; old.owner != t.batch.owner {
 		*t.tree = &Tree[T]{root: old.root, size: old.size, owner: t.batch.owner}
 	}
-	(*t.tree).root = t.writable((*t.tree).root)
+	(*t.tree).root = writable(t, (*t.tree).root)
 	return (*t.tree).root
 }
 
 // writable returns n if no Tree shares it, and else a copy.
-func (t *Txn[T]) writable(n *Node[T]) *Node[T] {
+func writable[T any](t *Txn[T], n *Node[T]) *Node[T] {
 	if n.owner == t.batch.owner {
 		return n
 	}
-	return t.newNode(n.entries)
+	return newNode(t, n.entries)
 }
 
 // newNode copies entries into a new node. It leaves room for one more entry, because most
 // transactions add only one.
-func (t *Txn[T]) newNode(entries []entry[T]) *Node[T] {
+func newNode[T any](t *Txn[T], entries []entry[T]) *Node[T] {
 	return &Node[T]{owner: t.batch.owner, entries: append(make([]entry[T], 0, len(entries)+1), entries...)}
 }
 
 // DeletePrefix removes all entries whose keys begin with prefix.
 func (t *Txn[T]) DeletePrefix(prefix []byte) {
 	var keys [][]byte
-	t.Root().WalkPrefix(prefix, func(key []byte, _ T) bool { keys = append(keys, key); return false })
+	WalkPrefix(t.Root(), prefix, func(key []byte, _ T) bool { keys = append(keys, key); return false })
 	for _, key := range keys {
 		t.Delete(key)
 	}

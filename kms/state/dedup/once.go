@@ -2,6 +2,7 @@ package dedup
 
 import (
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -37,7 +38,7 @@ func (tx *Txn) indexOnce(r *OnceRecord) {
 func (tx *Txn) removeOldestOnce(caller []byte) {
 	prefix := append(append([]byte(nil), caller...), 0)
 	var oldest []byte
-	tx.OnceOrder.Root().WalkPrefix(prefix, func(k []byte, _ struct{}) bool {
+	btree.WalkPrefix(tx.OnceOrder.Root(), prefix, func(k []byte, _ struct{}) bool {
 		oldest = k[len(prefix)+8:]
 		return true
 	})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -53,7 +54,7 @@ const proposalSize = 8 + 1 + 16 + 1
 // The copy is needed because readers may hold the original.
 func (tx *Txn) nextPage() *Page {
 	page := &Page{Number: 1, Records: make([]byte, 0, PageSize*proposalSize)}
-	if _, last, ok := tx.Proposals.Root().Maximum(); ok {
+	if _, last, ok := btree.Maximum(tx.Proposals.Root()); ok {
 		page.Number = last.Number + 1
 		if last.Count < PageSize {
 			page.Number, page.Count = last.Number, last.Count
@@ -68,7 +69,7 @@ func (tx *Txn) nextPage() *Page {
 // FindProposal returns the recorded outcome of a proposal, unless the record has expired by the
 // given time.
 func (tx *Txn) FindProposal(now int64, id []byte) (refusal stateerr.Refusal, known bool) {
-	tx.Proposals.Root().Walk(func(_ []byte, page *Page) bool {
+	btree.Walk(tx.Proposals.Root(), func(_ []byte, page *Page) bool {
 		_ = page.Each(func(at int64, other []byte, outcome stateerr.Refusal) {
 			if at > now-proposalKept && bytes.Equal(other, id) {
 				refusal, known = outcome, true
@@ -105,7 +106,7 @@ func (p *Page) Each(fn func(at int64, id []byte, refusal stateerr.Refusal)) erro
 // expireProposals drops pages whose proposals have all expired.
 func (tx *Txn) expireProposals(now int64) {
 	for range expireBatch {
-		path, page, ok := tx.Proposals.Root().Minimum()
+		path, page, ok := btree.Minimum(tx.Proposals.Root())
 		if !ok || page.Last > now-proposalKept {
 			return
 		}

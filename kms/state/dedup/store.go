@@ -54,7 +54,7 @@ const expireBatch = 1000
 func (tx *Txn) Expire(now int64) {
 	tx.expireProposals(now)
 	for range expireBatch {
-		first, _, ok := tx.OnceTimes.Root().Minimum()
+		first, _, ok := btree.Minimum(tx.OnceTimes.Root())
 		if !ok || stored.PathTime(first) > now-onceKept {
 			return
 		}

@@ -1,5 +1,7 @@
 package grant
 
+import "github.com/signet-kms/signet/kms/state/btree"
+
 // ResetTime replaces the times that are later than now, in Unix nanoseconds. It ends every family, because a lower
 // EndedBefore would otherwise bring revoked ones back.
 func (x Txn) ResetTime(now int64) {
@@ -13,7 +15,7 @@ func (x Txn) ResetTime(now int64) {
 		x.save(path, g, second)
 	}
 
-	for _, old := range x.table.clients.Values(nil) {
+	for _, old := range btree.Values(x.table.clients, nil) {
 		c := *old
 		c.EndedBefore = min(c.EndedBefore, int64(second))
 		x.clients.Insert(pathOf(c.Issuer, c.Name), &c)

@@ -3,6 +3,7 @@ package grant
 import (
 	"bytes"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -49,7 +50,7 @@ func (i *Issuer) Merge(backup *Backup, report *clusterstate.Report) {
 			i.clients.Insert(path, &c)
 		}
 	}
-	backup.grants.Root().WalkPrefix(pathOf(i.Name, ""), func(path []byte, _ packed) bool {
+	btree.WalkPrefix(backup.grants.Root(), pathOf(i.Name, ""), func(path []byte, _ packed) bool {
 		if _, there := i.grants.Get(path); !there {
 			report.Grants.Withheld.Count++ // a grant's name would be a user's
 		}

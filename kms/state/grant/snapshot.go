@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -21,7 +22,7 @@ func (x Txn) GrantSection() stored.Section {
 }
 
 func (x Txn) writeGrants(enc *codec.Encoder) (err error) {
-	x.grants.Root().Walk(func(path []byte, p packed) bool {
+	btree.Walk(x.grants.Root(), func(path []byte, p packed) bool {
 		if err = enc.Encode(path); err == nil {
 			err = enc.Encode([]byte(p))
 		}

@@ -50,12 +50,12 @@ func (t Table) Client(issuer, name string) *Client { return t.clients.At(pathOf(
 
 // Clients returns an issuer's clients, sorted by name.
 func (t Table) Clients(issuer string) []*Client {
-	return t.clients.Values(pathOf(issuer, ""))
+	return btree.Values(t.clients, pathOf(issuer, ""))
 }
 
 // HasSecretsOf reports whether the secret IDs of a role are the secrets of a client, at any issuer.
 func (t Table) HasSecretsOf(role string) (found bool) {
-	t.clients.Root().Walk(func(_ []byte, c *Client) bool {
+	btree.Walk(t.clients.Root(), func(_ []byte, c *Client) bool {
 		found = c.AppRole == role
 		return found
 	})
@@ -86,7 +86,7 @@ func liveGrant(p packed, c *Client, subject string, now uint32) *Grant {
 // GrantsOf returns a user's grants at an issuer, as Grant does, sorted by client.
 func (t Table) GrantsOf(issuer string, k *revocation.Key, subject string, now uint32) (all []*Grant) {
 	user := k.Subject(subject)
-	for _, p := range t.grants.Values(pathOf(issuer, user[:8])) {
+	for _, p := range btree.Values(t.grants, pathOf(issuer, user[:8])) {
 		texts, _, _ := p.split()
 		if c := t.Client(issuer, string(texts[1])); c != nil {
 			if g := liveGrant(p, c, subject, now); g != nil {

@@ -51,7 +51,7 @@ func (x Txn) remove(path []byte) {
 // pathsUnder returns the paths of the grants under prefix. Callers change the grants afterwards,
 // because a tree must not change during a walk.
 func (x Txn) pathsUnder(prefix []byte) (paths [][]byte) {
-	x.grants.Root().WalkPrefix(prefix, func(path []byte, _ packed) bool { paths = append(paths, path); return false })
+	btree.WalkPrefix(x.grants.Root(), prefix, func(path []byte, _ packed) bool { paths = append(paths, path); return false })
 	return paths
 }
 
@@ -61,7 +61,7 @@ const expireBatch = 1000
 // Expire removes grants that are due for removal at the given time, in Unix nanoseconds.
 func (x Txn) Expire(nanos int64) {
 	for range expireBatch {
-		first, _, ok := x.removals.Root().Minimum()
+		first, _, ok := btree.Minimum(x.removals.Root())
 		if !ok || stored.PathTime(first) > nanos {
 			return
 		}
@@ -71,7 +71,7 @@ func (x Txn) Expire(nanos int64) {
 
 // HasClient reports whether an application is a client of any issuer.
 func (x Txn) HasClient(application string) bool {
-	return slices.ContainsFunc(x.table.clients.Values(nil), func(c *Client) bool { return c.Name == application })
+	return slices.ContainsFunc(btree.Values(x.table.clients, nil), func(c *Client) bool { return c.Name == application })
 }
 
 // DestroyIssuer removes an issuer's clients and grants.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
@@ -28,7 +29,7 @@ func (tx *Txn) checkApart(i *Issuer, v *keystate.KeyVersion) error {
 	claimed := issValues(i, v)
 	sharesIss := slices.ContainsFunc(claimed, func(iss string) bool { return tx.isReserved(tx.issID(!i.Outbound, iss)) })
 	sharesKey := v.Imported && tx.isReserved(tx.keyID(!i.Outbound, v))
-	for _, other := range tx.IssuerTree.Values(nil) {
+	for _, other := range btree.Values(tx.IssuerTree, nil) {
 		if other.Outbound == i.Outbound {
 			continue
 		}

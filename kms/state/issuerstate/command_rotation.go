@@ -3,6 +3,7 @@ package issuerstate
 import (
 	"cmp"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -254,7 +255,7 @@ func (tx *Txn) activate(i *Issuer, k *keystate.Key, v *keystate.KeyVersion) {
 		return // no removal time takes over from the marks
 	}
 	i.Marks = i.BaseMarks()
-	for _, p := range tx.ProfileTree.Values(ProfilePath(i.Name, "")) {
+	for _, p := range btree.Values(tx.ProfileTree, ProfilePath(i.Name, "")) {
 		i.Marks = i.Marks.Max(keystate.Marks{TTL: p.MaxTTL, NotBefore: p.MaxNBF})
 	}
 }

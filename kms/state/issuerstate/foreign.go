@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -74,7 +75,7 @@ func (s *Table) Foreign(name string) *Foreign { return s.ForeignTree.At([]byte(n
 // CheckNotForeign returns ErrIssuerIsForeign if a foreign issuer has the name or the iss that an issuer of
 // Signet is about to get.
 func (s *Table) CheckNotForeign(name, iss string) error {
-	if slices.ContainsFunc(s.ForeignTree.Values(nil), func(f *Foreign) bool { return f.Name == name || f.hasURL(iss) }) {
+	if slices.ContainsFunc(btree.Values(s.ForeignTree, nil), func(f *Foreign) bool { return f.Name == name || f.hasURL(iss) }) {
 		return stateerr.ErrIssuerIsForeign
 	}
 	return nil
@@ -82,7 +83,7 @@ func (s *Table) CheckNotForeign(name, iss string) error {
 
 // checkForeign returns why f cannot stand beside the other issuers, deleted and outbound ones included.
 func (tx *Txn) checkForeign(f *Foreign) error {
-	for _, i := range tx.IssuerTree.Values(nil) {
+	for _, i := range btree.Values(tx.IssuerTree, nil) {
 		if i.Name == f.Name {
 			return stateerr.ErrForeignName
 		}
@@ -92,7 +93,7 @@ func (tx *Txn) checkForeign(f *Foreign) error {
 			}
 		}
 	}
-	others := slices.DeleteFunc(tx.ForeignTree.Values(nil), func(o *Foreign) bool { return o.Name == f.Name })
+	others := slices.DeleteFunc(btree.Values(tx.ForeignTree, nil), func(o *Foreign) bool { return o.Name == f.Name })
 	for _, o := range others {
 		switch {
 		case slices.ContainsFunc(o.Rules.URLs, f.hasURL):

@@ -1,6 +1,7 @@
 package issuerstate
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 )
@@ -11,7 +12,7 @@ import (
 // mergeForeign keeps the cluster's foreign issuers as they are. One that only the backup has comes back
 // closed, unless its name, an iss or its subject is taken.
 func (m *merger) mergeForeign() {
-	for _, o := range m.backup.ForeignTree.Values(nil) {
+	for _, o := range btree.Values(m.backup.ForeignTree, nil) {
 		switch own := m.Foreign(o.Name); {
 		case own == nil && m.checkForeign(o) == nil:
 			m.putClosed(*o)
@@ -25,7 +26,7 @@ func (m *merger) mergeForeign() {
 // CloseForeign closes every foreign issuer for a disaster-recovery restore. The backup cannot know which
 // were narrowed or deleted after it.
 func (tx *Txn) CloseForeign(report *clusterstate.DisasterReport) {
-	for _, f := range tx.ForeignTree.Values(nil) {
+	for _, f := range btree.Values(tx.ForeignTree, nil) {
 		tx.putClosed(*f)
 		report.ForeignIssuers++
 	}

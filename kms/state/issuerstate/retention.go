@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
@@ -81,7 +82,7 @@ func (tx *Txn) extendRevokedBefore(i *Issuer) {
 // ExtendRevokedBeforeForImports calls extendRevokedBefore for every issuer with an imported version. It runs on
 // upgrade, because imports below feature level 2 did not extend revocation entries.
 func (tx *Txn) ExtendRevokedBeforeForImports() {
-	tx.issuers.Root().Walk(func(_ []byte, i *Issuer) bool {
+	btree.Walk(tx.issuers.Root(), func(_ []byte, i *Issuer) bool {
 		if slices.ContainsFunc(tx.VersionsOf(i.Mount, i.Name), func(v *keystate.KeyVersion) bool { return v.Imported }) {
 			tx.extendRevokedBefore(i)
 		}
@@ -96,7 +97,7 @@ func (tx *Txn) IssuedBefore(dated int64) int64 { return max(tx.Time/1e9, dated) 
 // RevokeApplicationJWTs revokes the JWTs issued to an application before the given Unix time in
 // seconds. It covers deleted issuers too, since they can be undeleted.
 func (tx *Txn) RevokeApplicationJWTs(name string, before int64) {
-	for _, i := range tx.IssuerTree.Values(nil) {
+	for _, i := range btree.Values(tx.IssuerTree, nil) {
 		if i.Outbound {
 			continue
 		}
@@ -109,7 +110,7 @@ func (tx *Txn) RevokeApplicationJWTs(name string, before int64) {
 	}
 	// Also revoke JWTs from destroyed and lost issuers, which would verify again after an import or a restore.
 	// Those issuers' URLs are no longer known, so add one revocation entry that is not tied to any issuer.
-	if slices.ContainsFunc(tx.TombstoneTree.Values(nil), (*keystate.Tombstone).OfIssuer) {
+	if slices.ContainsFunc(btree.Values(tx.TombstoneTree, nil), (*keystate.Tombstone).OfIssuer) {
 		all := tx.RevocationKey("")
 		id := all.Application(name)
 		tx.Revocations.Put(&id, tx.maxRetention(), revocation.MarkRevokedBefore|revocation.Mark(before))

@@ -28,7 +28,7 @@ func (s *Table) Issuer(name string) *Issuer { return s.IssuerTree.At([]byte(name
 
 // Issuers calls fn for each issuer in name order, including deleted ones.
 func (s *Table) Issuers(fn func(*Issuer)) {
-	s.IssuerTree.Root().Walk(func(_ []byte, i *Issuer) bool { fn(i); return false })
+	btree.Walk(s.IssuerTree.Root(), func(_ []byte, i *Issuer) bool { fn(i); return false })
 }
 
 // IssuerCount returns the number of issuers, including deleted ones.
@@ -44,17 +44,17 @@ func (s *Table) Profile(issuer, name string) *Profile {
 
 // Profiles calls fn for each profile of an issuer, in the order of their names.
 func (s *Table) Profiles(issuer string, fn func(*Profile)) {
-	s.ProfileTree.Root().WalkPrefix(ProfilePath(issuer, ""), func(_ []byte, p *Profile) bool { fn(p); return false })
+	btree.WalkPrefix(s.ProfileTree.Root(), ProfilePath(issuer, ""), func(_ []byte, p *Profile) bool { fn(p); return false })
 }
 
 // IssuerURLTaken reports whether an ordinary issuer, even a deleted one, has this URL, ignoring a trailing slash. Two issuers with
 // one URL would publish their documents at the same address, and only the kid would tell their tokens apart.
 func (s *Table) IssuerURLTaken(url string) bool {
 	url = strings.TrimSuffix(url, "/")
-	return slices.ContainsFunc(s.IssuerTree.Values(nil), func(i *Issuer) bool { return !i.Outbound && strings.TrimSuffix(i.URL, "/") == url })
+	return slices.ContainsFunc(btree.Values(s.IssuerTree, nil), func(i *Issuer) bool { return !i.Outbound && strings.TrimSuffix(i.URL, "/") == url })
 }
 
 // IssuerNamesAfter returns a page of the names of the issuers that are not deleted.
 func (s *Table) IssuerNamesAfter(after string, limit int) []string {
-	return s.IssuerTree.NamesAfter("", after, limit, func(i *Issuer) bool { return i.Deleted == 0 })
+	return btree.NamesAfter(s.IssuerTree, "", after, limit, func(i *Issuer) bool { return i.Deleted == 0 })
 }

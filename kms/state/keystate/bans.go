@@ -45,7 +45,7 @@ func (tx *Txn) ReportLeak(v *KeyVersion) {
 // below feature level 2 recorded no ban when a version was compromised. Do not call it for a state at or above
 // feature.AllCompromisedKeysBanned, where a destroyed version may have had only a public key.
 func (tx *Txn) BanCompromisedKeys(versions *btree.Node[*KeyVersion]) {
-	versions.Walk(func(_ []byte, v *KeyVersion) bool {
+	btree.Walk(versions, func(_ []byte, v *KeyVersion) bool {
 		if v.Compromised != 0 {
 			tx.BanKey(v)
 		}

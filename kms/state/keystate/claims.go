@@ -1,6 +1,7 @@
 package keystate
 
 import (
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -49,7 +50,7 @@ func (c *Claims) CheckOwner(v *KeyVersion) error {
 }
 
 func (c *Claims) hasSoftwareCopy(v *KeyVersion) (found bool) {
-	c.Keys.VersionTree.Root().Walk(func(_ []byte, o *KeyVersion) bool {
+	btree.Walk(c.Keys.VersionTree.Root(), func(_ []byte, o *KeyVersion) bool {
 		found = o.Device == nil && len(o.Sealed) != 0 && v.SameKey(o)
 		return found
 	})
@@ -59,7 +60,7 @@ func (c *Claims) hasSoftwareCopy(v *KeyVersion) (found bool) {
 // InSoftware returns the claims that the imported software keys would have if they were device keys.
 func (c *Claims) InSoftware() *revocation.Table {
 	claims := revocation.NewTxn(revocation.NewTable())
-	for _, v := range c.Keys.VersionTree.Values(nil) {
+	for _, v := range btree.Values(c.Keys.VersionTree, nil) {
 		if v.Device == nil && v.hasImportedKeyPair() {
 			id := c.id(v.Public, v)
 			claims.Put(&id, revocation.Forever, revocation.MarkRevoked)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -72,7 +73,7 @@ func (m *merger) versionName(v *KeyVersion) string {
 // number wins. A key that only the backup records as destroyed is destroyed in the cluster too; one that it records
 // as lost is not.
 func (m *merger) mergeTombstones() {
-	m.backup.TombstoneTree.Root().Walk(func(path []byte, o *Tombstone) bool {
+	btree.Walk(m.backup.TombstoneTree.Root(), func(path []byte, o *Tombstone) bool {
 		if _, there := m.keys.Get(path); there && o.Lost != nil { // the key is back, or its name is taken
 			if o = o.WithoutLost(); o == nil {
 				return false

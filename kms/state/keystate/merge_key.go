@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
@@ -29,7 +30,7 @@ func (m *merger) mergeKeys() {
 			m.mergeKey(own, o)
 		}
 	})
-	m.backup.WrappingTree.Root().Walk(func(path []byte, v *KeyVersion) bool {
+	btree.Walk(m.backup.WrappingTree.Root(), func(path []byte, v *KeyVersion) bool {
 		if _, there := m.wrapping.Get(path); !there && m.Mounts.Live(v.Mount) != nil && !m.mayHaveErasedWrappingKey(v.Mount) {
 			m.wrapping.Insert(path, v)
 			m.report.Keys.Restored.Add(m.keyName(v.Mount, v.Name))

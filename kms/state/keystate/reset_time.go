@@ -1,14 +1,16 @@
 package keystate
 
+import "github.com/signet-kms/signet/kms/state/btree"
+
 // ResetTime replaces the times of keys and versions that are later than now, in Unix nanoseconds. A period that began
 // after now begins again, so none gets shorter. Key.Created and Key.Deleted stay, because restores and undeletes
 // recognize a key by them.
 func (tx *Txn) ResetTime(now int64) {
-	for _, old := range tx.VersionTree.Values(nil) {
+	for _, old := range btree.Values(tx.VersionTree, nil) {
 		tx.PutVersion(new(old.resetTo(now)))
 	}
 
-	for _, k := range tx.KeyTree.Values(nil) {
+	for _, k := range btree.Values(tx.KeyTree, nil) {
 		if k.Deleted > now && k.DestroyAt >= k.Deleted {
 			grace := max(k.DestroyAt-k.Deleted, RestoredGrace)
 			tx.SetDeletion(k, k.Deleted, now+grace)

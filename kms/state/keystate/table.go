@@ -86,7 +86,7 @@ func (s *Table) FirstVersion(mount, name string) uint32 {
 
 // EachVersion calls fn for each stored version of k, in order.
 func (s *Table) EachVersion(k *Key, fn func(*KeyVersion)) {
-	s.VersionTree.Root().WalkPrefix(append(AppendKeyPath(nil, k.Mount, k.Name), 0), func(_ []byte, v *KeyVersion) bool { fn(v); return false })
+	btree.WalkPrefix(s.VersionTree.Root(), append(AppendKeyPath(nil, k.Mount, k.Name), 0), func(_ []byte, v *KeyVersion) bool { fn(v); return false })
 }
 
 // Key returns a key, or nil.
@@ -100,7 +100,7 @@ func (s *Table) KeyNames(mount string) []string { return s.KeyNamesAfter(mount, 
 
 // DeletedKeys returns a mount's keys that are deleted but not yet destroyed, sorted by name.
 func (s *Table) DeletedKeys(mount string) (keys []*Key) {
-	s.KeyTree.Root().WalkPrefix([]byte(mount+"/"), func(_ []byte, k *Key) bool {
+	btree.WalkPrefix(s.KeyTree.Root(), []byte(mount+"/"), func(_ []byte, k *Key) bool {
 		if k.Deleted != 0 {
 			keys = append(keys, k)
 		}
@@ -110,11 +110,11 @@ func (s *Table) DeletedKeys(mount string) (keys []*Key) {
 }
 
 // KeysOf returns all keys of a mount, including deleted ones, sorted by name.
-func (s *Table) KeysOf(mount string) []*Key { return s.KeyTree.Values([]byte(mount + "/")) }
+func (s *Table) KeysOf(mount string) []*Key { return btree.Values(s.KeyTree, []byte(mount+"/")) }
 
 // NextDestroy returns the deleted key that is next due for destruction, or nil.
 func (s *Table) NextDestroy() *Key {
-	first, _, ok := s.DeletedIndex.Root().Minimum()
+	first, _, ok := btree.Minimum(s.DeletedIndex.Root())
 	if !ok {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (s *Table) NextDestroy() *Key {
 
 // Keys calls fn for each key of every mount.
 func (s *Table) Keys(fn func(*Key)) {
-	s.KeyTree.Root().Walk(func(_ []byte, k *Key) bool { fn(k); return false })
+	btree.Walk(s.KeyTree.Root(), func(_ []byte, k *Key) bool { fn(k); return false })
 }
 
 // Version returns one version of a key, or nil.
@@ -140,7 +140,7 @@ func (s *Table) Versions(mount, name string, first, last uint32, fn func(*KeyVer
 	}
 	var from, to [192]byte
 	end := AppendVersionPath(to[:0], mount, name, last)
-	s.VersionTree.Root().WalkFrom(AppendVersionPath(from[:0], mount, name, first), func(path []byte, v *KeyVersion) bool {
+	btree.WalkFrom(s.VersionTree.Root(), AppendVersionPath(from[:0], mount, name, first), func(path []byte, v *KeyVersion) bool {
 		if bytes.Compare(path, end) > 0 {
 			return true
 		}
@@ -161,18 +161,18 @@ func (s *Table) VersionOf(k *Key, number uint32) *KeyVersion {
 
 // VersionsOf returns a key's versions in order.
 func (s *Table) VersionsOf(mount, name string) []*KeyVersion {
-	return s.VersionTree.Values(append(AppendKeyPath(nil, mount, name), 0))
+	return btree.Values(s.VersionTree, append(AppendKeyPath(nil, mount, name), 0))
 }
 
 // KeyNamesAfter returns a page of KeyNames.
 func (s *Table) KeyNamesAfter(mount, after string, limit int) []string {
-	return s.KeyTree.NamesAfter(mount+"/", after, limit, func(k *Key) bool { return k.Deleted == 0 })
+	return btree.NamesAfter(s.KeyTree, mount+"/", after, limit, func(k *Key) bool { return k.Deleted == 0 })
 }
 
 // HoldsIssuers reports whether a mount has the key of an issuer, or the tombstone of one.
 // Such a mount can be neither moved nor deleted.
 func (s *Table) HoldsIssuers(m *mounts.Mount) bool {
-	return slices.ContainsFunc(s.TombstoneTree.Values([]byte(m.UUID+"/")), (*Tombstone).OfIssuer) ||
+	return slices.ContainsFunc(btree.Values(s.TombstoneTree, []byte(m.UUID+"/")), (*Tombstone).OfIssuer) ||
 		slices.ContainsFunc(s.KeysOf(m.UUID), func(k *Key) bool { return k.Issuer != "" })
 }
 

@@ -35,7 +35,7 @@ var builtIn = [...]*Mount{
 func (t Table) Full() bool { return t.byPath.Len() >= Max }
 
 // Stored returns the mounts that have a record, sorted by UUID.
-func (t Table) Stored() []*Mount { return t.byUUID.Values(nil) }
+func (t Table) Stored() []*Mount { return btree.Values(t.byUUID, nil) }
 
 // At returns the mount at a path such as "transit/", or nil.
 func (t Table) At(path string) *Mount {
@@ -96,7 +96,7 @@ func (t Table) InTheWay(path, except string) (found *Mount) {
 			return m
 		}
 	}
-	t.byPath.Root().WalkPrefix([]byte(path), func(_ []byte, m *Mount) bool {
+	btree.WalkPrefix(t.byPath.Root(), []byte(path), func(_ []byte, m *Mount) bool {
 		if m.UUID != except {
 			found = m
 		}

@@ -20,7 +20,7 @@ type Section struct {
 // nil, first sees each record that was read, to check it and to rebuild the indexes, which snapshots omit.
 func Records[T any](tree *btree.Txn[*T], path func(*T) []byte, index func(*T) error) Section {
 	write := func(enc *codec.Encoder) (err error) {
-		tree.Root().Walk(func(_ []byte, v *T) bool {
+		btree.Walk(tree.Root(), func(_ []byte, v *T) bool {
 			err = enc.Encode(v)
 			return err != nil
 		})

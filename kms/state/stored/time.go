@@ -28,7 +28,7 @@ func Nanos(seconds ...int64) (sum int64) {
 
 // FirstTime returns the earliest time in an index of TimePath keys. ok is false if it is empty.
 func FirstTime(index *btree.Tree[struct{}]) (at int64, ok bool) {
-	first, _, ok := index.Root().Minimum()
+	first, _, ok := btree.Minimum(index.Root())
 	if !ok {
 		return 0, false
 	}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -55,7 +56,7 @@ func (t Table) findRoom(owner string, maker []byte, ended Ended) (drop []*Entry,
 	if own >= limit && !free(siblings, own-limit) {
 		return nil, stateerr.ErrWrappedByCaller
 	}
-	if t.total-freed >= MaxTotal && !free(t.owned.Values(nil), t.total-MaxTotal) {
+	if t.total-freed >= MaxTotal && !free(btree.Values(t.owned, nil), t.total-MaxTotal) {
 		return nil, stateerr.ErrWrappedFull
 	}
 	return drop, nil

@@ -41,14 +41,14 @@ func (t Table) Bytes() int { return t.total }
 
 // Owners calls visit with each owner that has entries, and the bytes charged to it.
 func (t Table) Owners(visit func(owner string, bytes int)) {
-	t.charged.Root().Walk(func(owner []byte, bytes int) bool {
+	btree.Walk(t.charged.Root(), func(owner []byte, bytes int) bool {
 		visit(string(owner), bytes)
 		return false
 	})
 }
 
 // OwnedBy returns the entries of an owner.
-func (t Table) OwnedBy(owner string) []*Entry { return t.owned.Values(ownedPath(owner, "")) }
+func (t Table) OwnedBy(owner string) []*Entry { return btree.Values(t.owned, ownedPath(owner, "")) }
 
 // ownedPath returns the key of an entry in Table.owned, or with an empty accessor the owner's prefix.
 func ownedPath(owner, accessor string) []byte {

@@ -67,7 +67,7 @@ const expireBatch = 1000
 // Expire removes expired entries, up to a fixed number.
 func (x *Txn) Expire(now int64) {
 	for range expireBatch {
-		first, _, ok := x.expiries.Root().Minimum()
+		first, _, ok := btree.Minimum(x.expiries.Root())
 		if !ok || stored.PathTime(first) > now {
 			return
 		}
@@ -78,7 +78,7 @@ func (x *Txn) Expire(now int64) {
 
 // Clear removes all entries and returns their accessors.
 func (x *Txn) Clear() []string {
-	accessors := x.table.entries.Names()
+	accessors := btree.Names(x.table.entries)
 	*x.table = NewTable()
 	return accessors
 }
