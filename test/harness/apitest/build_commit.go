@@ -12,17 +12,29 @@ import (
 	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
+// PreviousRelease is the commit of the latest release. It is the only earlier server that the slow tests build by
+// default. scripts/release-check reads this line too.
+const PreviousRelease = "8cdd035e6826a5ea2eeff15478585f5ced59bce8" // 0.8.0
+
 // errNoHistory means that a commit is not available, as in a shallow clone or a source archive.
 var errNoHistory = errors.New("the commit is not in the history of this checkout")
 
 // Release is the server of an earlier commit.
-type Release struct{ binary func() (string, error) }
+type Release struct {
+	commit string
+	binary func() (string, error)
+}
 
-// Path returns the path of the binary, like [Binary]. It skips the test in the quick tier, and if the
-// commit is missing from the repository.
+// Path returns the path of the binary, like [Binary]. It skips the test in the quick tier, and if the commit is missing
+// from the repository. Releases before [PreviousRelease] also need SIGNET_TEST_OLD_RELEASES=1.
 func (r *Release) Path(t testing.TB) string {
 	t.Helper()
 	skipSecondBuild(t)
+
+	if r.commit != PreviousRelease && os.Getenv("SIGNET_TEST_OLD_RELEASES") != "1" {
+		t.Skip("builds an old release; run it with SIGNET_TEST_OLD_RELEASES=1, as scripts/release-check does")
+	}
+
 	if _, err := r.binary(); errors.Is(err, errNoHistory) {
 		t.Skip(err)
 	}
@@ -31,7 +43,10 @@ func (r *Release) Path(t testing.TB) string {
 
 // Commit returns a server binary built from the given git commit. It is built on first use.
 func Commit(hash string) *Release {
-	return &Release{sync.OnceValues(func() (string, error) { return buildCommit(hash) })}
+	return &Release{
+		commit: hash,
+		binary: sync.OnceValues(func() (string, error) { return buildCommit(hash) }),
+	}
 }
 
 func buildCommit(hash string) (string, error) {
