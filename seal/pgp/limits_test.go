@@ -2,8 +2,7 @@ package pgp
 
 import (
 	"bytes"
-	//lint:ignore SA1019 the test needs an oversized key of this type
-	"crypto/dsa"
+	"crypto/dsa" //nolint:staticcheck // the test needs an oversized key of this deprecated type
 	"math/big"
 	"testing"
 	"time"

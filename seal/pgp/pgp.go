@@ -3,9 +3,7 @@ package pgp
 import (
 	"bytes"
 	"cmp"
-
-	//lint:ignore SA1019 the type is needed only to refuse oversized keys
-	"crypto/dsa"
+	"crypto/dsa" //nolint:staticcheck // the deprecated type is needed only to reject oversized keys
 	"encoding/base64"
 	"encoding/hex"
 	"errors"

@@ -18,50 +18,34 @@ find_moved_files() {
 			<(git -c core.quotePath=false ls-tree -r --name-only "$baseline") - >"$dir/moved"
 }
 
-# new_files PATHSPEC... lists the new files below the working directory, including those that aren't committed yet.
+# new_files PATHSPEC... lists the new files, including those that aren't committed yet. Call it in the checkout's root.
 new_files() {
 	# The diff covers the whole repository, because a file may have been moved here from another directory.
 	# Without -l0, git stops looking for renames when there are many.
 	git -c core.quotePath=false diff --name-only --find-renames -l0 --diff-filter=A "$baseline" -- |
 		grep -vxFf "$dir/moved" |
-		sed -n "s|^$(git rev-parse --show-prefix)||p" |
 		{ grep -xFf <(git -c core.quotePath=false ls-files -- "$@") || true; }
 	git -c core.quotePath=false ls-files --others --exclude-standard -- "$@"
 }
 
 new_javascript() { new_files '*.js' '*.mjs' '*.cjs' ':!*/vendor/*' ':!*/node_modules/*' "$@"; }
 
-# new_go_files 'FIELD...' TAGS PACKAGES... lists the new files in those fields of go list's output.
-new_go_files() {
-	local field file template=''
-	for field in $1; do template+="{{range .$field}}{{\$.Dir}}/{{println .}}{{end}}"; done
-	go list -tags "$2" -f "$template" "${@:3}" >"$dir/listed" || return 1
-
-	new_files '*.go' | while IFS= read -r file; do
-		if grep -qxF -- "$PWD/$file" "$dir/listed"; then say "$file"; fi
-	done
+# configure_go_linters writes $dir/golangci.yml, in which the stricter linters apply only to the new files.
+configure_go_linters() {
+	local config pattern
+	new_files '*.go' >"$dir/new-go-files"
+	pattern=$(sed 's|[^[:alnum:]_/-]|.|g' "$dir/new-go-files" | paste -s -d '|' -)
+	config=$(<"$root/scripts/support/lint/golangci.yml")
+	say "${config/@NEW_FILES@/^($pattern)$}" >"$dir/golangci.yml"
 }
 
-# lint_new_go TAGS PACKAGES... runs golangci-lint on the new files of those packages.
-lint_new_go() {
-	local file code=0 packages=() lint=(golangci-lint run --config "$root/scripts/support/lint/golangci.yml" --show-stats=false)
-	new_go_files 'GoFiles CgoFiles TestGoFiles XTestGoFiles' "$@" >"$dir/built" || return 1
-	new_go_files IgnoredGoFiles "$@" >"$dir/ignored" || return 1
-
-	# golangci-lint checks whole packages. A patch that adds the new files limits its report to them.
-	while IFS= read -r file; do
-		packages+=("./$(dirname -- "$file")")
-		git diff --no-index --no-color --no-ext-diff --dst-prefix=b/ /dev/null "$file" || true
-	done <"$dir/built" >"$dir/new.patch"
-	if ((${#packages[@]})); then
-		"${lint[@]}" --build-tags "$1" --new-from-patch "$dir/new.patch" "${packages[@]}" || code=1
-	fi
-
-	# A file for another platform or build tag has no types in this build, so it gets the linters that need none.
-	while IFS= read -r file; do
-		"${lint[@]}" --enable-only ineffassign,lll,misspell "$file" || code=1
-	done <"$dir/ignored"
-	return "$code"
+# new_ignored_go_files TAGS PACKAGES... lists the new files of those packages that their build constraints leave out.
+new_ignored_go_files() {
+	local file
+	go list -tags "$1" -f '{{range .IgnoredGoFiles}}{{$.Dir}}/{{println .}}{{end}}' "${@:2}" |
+		while IFS= read -r file; do
+			if grep -qxF -- "${file#"$root"/}" "$dir/new-go-files"; then say "$file"; fi
+		done
 }
 
 # typecheck_new_javascript runs tsc on the new JavaScript files, apart from tests.

@@ -1,9 +1,8 @@
 //go:build openbao
 
-//lint:file-ignore SA1019 existing programs still use the deprecated Rekey calls
-
 package vaultclient
 
+//nolint:staticcheck // existing programs still use the deprecated Rekey calls
 func rekeyFamilies(c *client) map[string]rekeyCalls {
 	s := c.Sys()
 	return map[string]rekeyCalls{
