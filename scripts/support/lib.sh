@@ -62,6 +62,10 @@ libcrypto_tags=libcrypto,netgo,osusergo
 # The build tags that add the slow tests. They repeat the tags in GOFLAGS, because go reads only the last -tags.
 slow_tags=slow
 
+# The suites that scripts/release-check runs in place of CI. test/README.md says when else to run them.
+# shellcheck disable=SC2034 # the scripts use it
+release_suites=(./test/e2e/{controlplane,deployment,signingtools,workloads} ./test/interop/relyingparties)
+
 # SIGNET_TEST_LIBCRYPTO=1 selects the libcrypto build for servers, and for tests that are compiled with cgo.
 if [[ ${SIGNET_TEST_LIBCRYPTO:-} == 1 ]] && command -v go >/dev/null; then
 	GOFLAGS="$(go env GOFLAGS) -tags=libcrypto"
@@ -123,7 +127,7 @@ workspace() {
 # compile_quickly sets the compiler's flags for the quickstart, tests, and linters, which share what they compile.
 # shellcheck disable=SC2089,SC2090 # the quotes are for the go command
 compile_quickly() {
-	[[ ${GOFLAGS:-} != *-dwarf=false* ]] || return 0 # the calling script has done it
+	[[ ${GOFLAGS:-} != *GOGC=400* ]] || return 0 # the calling script has done it
 	local module=github.com/signet-kms/signet p
 	# Only the compiler gets GOGC, since a server that inherited it would not use its own setting.
 	GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
@@ -134,6 +138,25 @@ compile_quickly() {
 	export GOFLAGS
 }
 
+# This flag also compiles the dependencies without debug information. compile_quickly leaves them alone, so that it can
+# share them with go install. Use the flag for builds that share nothing, and put it first, because the last match wins.
+# shellcheck disable=SC2034 # the scripts use it
+no_debug_information=-gcflags=all=-dwarf=false
+
+# cached_server [FLAG...] builds the server as the tests' harness does, and prints its path in Go's build cache.
+# Unlike go build, go run keeps the linked program there. The run that links it knows only a temporary path.
+cached_server() {
+	local flags=(-C "$root" -buildvcs=false '-ldflags=-s -w')
+	CGO_ENABLED=0 GOCACHEPROG='' go run "${flags[@]}" "$@" -exec=true ./cmd/signet &&
+		CGO_ENABLED=0 GOCACHEPROG='' go run "${flags[@]}" -exec=echo ./cmd/signet
+}
+
+# timed NAME COMMAND... runs a command. In CI, it then prints how long the command took.
+timed() {
+	local TIMEFORMAT=${CI:+$1 took %0R s (CPU time: %0U s user, %0S s system)}
+	time "${@:2}"
+}
+
 # attempt NAME COMMAND... runs a command under a heading, and goes on if it fails. verdict then exits
 # with 1 if any did.
 failed=''
@@ -141,7 +164,7 @@ attempt() {
 	local name=$1
 	shift
 	printf '\n== %s\n' "$name"
-	"$@" || failed+="$name, "
+	timed "== $name" "$@" || failed+="$name, "
 }
 verdict() {
 	[[ -z $failed ]] || { printf '\nFAILED: %s\n' "${failed%, }" && exit 1; }

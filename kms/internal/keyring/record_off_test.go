@@ -50,7 +50,7 @@ func TestRecorderWithItsTag(t *testing.T) {
 	if err != nil {
 		t.Skip("go is not installed")
 	}
-	cmd := exec.Command(tool, "test", "-count=1", "-v", "-tags", "signet_testhook", "-run", "^TestRecorder", ".")
+	cmd := exec.Command(tool, "test", "-count=1", "-vet=off", "-v", "-tags", "signet_testhook", "-run", "^TestRecorder", ".")
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0") // reuse the packages compiled for the server
 	out, err := cmd.CombinedOutput()
 	if err != nil || !bytes.Contains(out, []byte("--- PASS: TestRecorderWritesEveryForm")) {
