@@ -2,38 +2,21 @@ name: test
 
 on:
   push:
+    branches: [main]
   pull_request:
   schedule:
-    - cron: "17 4 * * 1" # with the newest dependencies
+    - cron: "17 4 * * 1"
   workflow_dispatch:
 
 permissions:
   contents: read
 
-jobs:
-  lint:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        with:
-          fetch-depth: 0 # the history shows which files are new
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - name: Install the linters
-        run: |
-          sudo apt-get update
-          sudo apt-get install -y --no-install-recommends cppcheck shellcheck rubocop default-jdk-headless \
-            libgoogle-gson-java
-          micromamba create --yes --prefix "$RUNNER_TEMP/linters" --override-channels --channel conda-forge \
-            --file scripts/support/lint/requirements.txt
-          echo "$RUNNER_TEMP/linters/bin" >>"$GITHUB_PATH"
-      - run: ./scripts/lint --fast
-      - run: ./scripts/lint --go
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+# setup-go's cache key doesn't name the job, so only one job for each system and Go release uses the cache.
+jobs:
   quick: # the commands from the README
     strategy:
       fail-fast: false
@@ -53,20 +36,40 @@ jobs:
       - run: go vet -tags slow ./...
 
   test:
-    needs: lint
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
-          fetch-depth: 0 # a test builds the last release from the history
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+          fetch-depth: 0 # the history has the earlier releases, and shows which files are new
+      - uses: ./.github/actions/prepare
+      - run: .ci/run
+
+  weekly:
+    name: weekly (${{ matrix.name }})
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: release check
+            command: .ci/run --release-check
+          - name: long tests with the newest dependencies
+            command: SIGNET_TEST_LONG=1 RAPID_SEED="$GITHUB_RUN_ID" .ci/run
+            newest-dependencies: true
+          - name: every test with libcrypto
+            command: export SIGNET_TEST_LIBCRYPTO=1 && .ci/run && .ci/run --release-check suites recipes
+          - name: generated Go clients
+            command: ./scripts/openapi --go
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
-          go-version: 1.26.x
-          check-latest: true
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+          fetch-depth: 0
+      - uses: ./.github/actions/prepare
       - name: Take the newest dependencies
-        if: github.event_name == 'schedule'
+        if: matrix.newest-dependencies
         run: |
           # Some nested modules import this one. Point them at a copy, so their versions stay pinned.
           cp -R . "$RUNNER_TEMP/pinned"
@@ -75,74 +78,11 @@ jobs:
           done
           go get -u -t ./...
           go mod tidy
-      - run: .ci/run
-        env: # every test, and all of them with the race detector
-          SIGNET_TEST_LONG: ${{ github.event_name == 'schedule' && '1' || '' }}
-          RAPID_SEED: ${{ github.event_name == 'schedule' && github.run_id || '1' }}
-
-  libcrypto: # every test on the build of the Debian package
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    needs: lint
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        with:
-          fetch-depth: 0
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - run: .ci/run
-        env:
-          SIGNET_TEST_LIBCRYPTO: "1"
-
-  containers: # the image, the Compose file, and the chart on a real kubelet
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    needs: lint
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    env:
-      PREVIOUS_RELEASE: "8cdd035e" # 0.8.0
-    steps:
-      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        with:
-          fetch-depth: 0 # the upgrade starts from a release in the history
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - name: Install the programs # the runner has Docker, Compose, containerd, and runc
-        run: |
-          sudo apt-get update
-          sudo apt-get install -y --no-install-recommends containernetworking-plugins debian-archive-keyring \
-            debootstrap dpkg-dev libp11-kit-dev
-          micromamba create --yes --prefix "$RUNNER_TEMP/kubernetes" --override-channels --channel conda-forge \
-            kubernetes=1.34 etcd coredns kubernetes-helm
-          echo "$RUNNER_TEMP/kubernetes/bin" >>"$GITHUB_PATH"
-      - name: Build the previous release
-        run: |
-          git clone --quiet . "$RUNNER_TEMP/source"
-          git -C "$RUNNER_TEMP/source" checkout --quiet "$PREVIOUS_RELEASE"
-          "$RUNNER_TEMP/source/scripts/release" --platform linux/amd64 "$RUNNER_TEMP/previous"
-      - run: sudo env "PATH=$PATH" test/containers/run --previous "$RUNNER_TEMP/previous" "$RUNNER_TEMP/containers"
-
-  go-generators: # clients that oapi-codegen and ogen generate from the OpenAPI document
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - run: ./scripts/openapi --go
+      - run: ${{ matrix.command }}
 
   windows:
     runs-on: windows-latest
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
@@ -154,10 +94,20 @@ jobs:
 
   vulnerabilities:
     runs-on: ubuntu-latest
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: 1.26.x
           check-latest: true
-      - run: go tool -modfile=scripts/support/lint/go.mod govulncheck ./...
+          cache: false
+      - name: Scan the main module, signet-kube, and the seal programs
+        run: |
+          go build -C scripts/support/lint -o "$RUNNER_TEMP/" golang.org/x/vuln/cmd/govulncheck
+          status=0
+          for file in $(git ls-files go.mod 'cmd/*/go.mod'); do
+            echo "== $file"
+            "$RUNNER_TEMP/govulncheck" -C "$(dirname "$file")" ./... || status=1
+          done
+          exit "$status"
