@@ -103,17 +103,22 @@ install_linters() {
 }
 
 install_servers() {
-	conda servers traefik=3.7.1 caddy=2.11.2 etcd=3.4.16 kubernetes-server=1.34.3 kubernetes-helm=4.2.0 \
-		oauth2-proxy=7.15.1 cosign=3.0.4
+	conda servers traefik=3.7.1 caddy=2.11.2 cosign=3.0.4
 	PATH=$dir/servers/bin:$PATH
-
-	conda moto moto=5.1.22 flask flask-cors
-	ln -s "$dir/moto/bin/moto_server" "$dir/bin/"
 
 	# The registry is only unpacked, because installing it would start a service that listens on all interfaces.
 	(cd -- "$dir" && apt_get download docker-registry)
 	dpkg-deb --extract "$dir"/docker-registry_*.deb "$dir/registry"
 	ln -s "$dir/registry/usr/bin/docker-registry" "$dir/bin/"
+}
+
+# install_suite_tools installs the servers that only the suites of the release check use.
+install_suite_tools() {
+	conda suites etcd=3.4.16 kubernetes=1.34.3 kubernetes-helm=4.2.0 oauth2-proxy=7.15.1
+	PATH=$dir/suites/bin:$PATH
+
+	conda moto moto=5.1.22 flask flask-cors
+	ln -s "$dir/moto/bin/moto_server" "$dir/bin/"
 }
 
 install_release_tools() {
@@ -127,12 +132,9 @@ install_release_tools() {
 	need_file /usr/lib/cni/bridge containernetworking-plugins
 	install_queued
 
-	conda clients vault=2.0.1 terraform=1.15.5 terraform-provider-vault=5.9.0 go-sops=3.13.1
-	PATH=$dir/clients/bin:$PATH
-
-	conda containers kubernetes=1.34.3 coredns docker-compose
-	ln -s "$dir"/containers/bin/{kube*,coredns,docker-compose} "$dir/bin/"
+	conda release vault=2.0.1 terraform=1.15.5 terraform-provider-vault=5.9.0 go-sops=3.13.1 coredns docker-compose=5.5.1
+	PATH=$dir/release/bin:$PATH
 
 	# Use the engine's own client, because another one may lack BuildKit.
-	ln -s /usr/bin/docker "$dir/bin/"
+	ln -sf /usr/bin/docker "$dir/release/bin/"
 }

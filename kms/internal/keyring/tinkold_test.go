@@ -214,7 +214,9 @@ func buildTinkOld(t *testing.T) string {
 		t.Skipf("the modules of test/interop/tinkold cannot be downloaded: %s", bytes.TrimSpace(out))
 	}
 	binary := filepath.Join(t.TempDir(), "tinkold")
-	if out, err := exec.Command("go", "-C", module, "build", "-buildvcs=false", "-o", binary, ".").CombinedOutput(); err != nil {
+	build := exec.Command("go", "-C", module, "build", "-buildvcs=false", "-o", binary, ".")
+	build.Env = append(build.Environ(), "CGO_ENABLED=0") // reuse the packages compiled for that module's own tests
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building test/interop/tinkold: %v\n%s", err, out)
 	}
 	return binary
