@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/test/harness/daemon"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
 	"github.com/signet-kms/signet/test/harness/testtier"
 )
@@ -21,9 +20,6 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	address, stop, err := startDaemon(dir, "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")
 	t.Cleanup(stop)
 	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := daemon.NewClient(address, "root").WrappingKey(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(dir+"/secret", []byte(strings.Repeat("0123456789_!", 4)), 0o600); err != nil {

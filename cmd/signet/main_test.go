@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -51,7 +51,7 @@ func TestDaemonScript(t *testing.T) {
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"daemon": daemonCommand, "node": nodeCommand, "reserve": reserveCommand, "until": untilCommand, "trim": trimCommand,
-			"code": codeCommand, "wrappingkey": wrappingKeyCommand,
+			"code": codeCommand,
 		},
 	})
 }
@@ -151,15 +151,21 @@ func daemonCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv("SIGNET_ADDR", address)
 }
 
-// wrappingKeyCommand waits until the server at SIGNET_ADDR has generated its key for imports:
-//
-//	wrappingkey TOKEN
-func wrappingKeyCommand(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 1 {
-		ts.Fatalf("usage: wrappingkey TOKEN")
+var devTemplate = daemon.Template{DevRootToken: "root"}
+
+// withPreparedData gives the usual development node a data directory below dir that already has a wrapping key, so
+// that no import waits for one. It leaves the arguments of any other server unchanged.
+func withPreparedData(binary, dir string, args []string) ([]string, error) {
+	if !slices.Equal(args, daemon.DevArgs(devTemplate.DevRootToken)) {
+		return args, nil
 	}
-	_, err := daemon.NewClient(ts.Getenv("SIGNET_ADDR"), args[0]).WrappingKey(context.Background())
-	ts.Check(err)
+
+	nodeDir, err := os.MkdirTemp(dir, "signet-dev-")
+	if err != nil {
+		return nil, err
+	}
+	prepared, err := devTemplate.Copy(binary, nodeDir)
+	return append(args, "--data-dir", prepared.DataDir), err
 }
 
 // startDaemon runs `signet server` with args in dir until stop is called. It returns the address
@@ -169,7 +175,11 @@ func startDaemon(dir string, args ...string) (address string, stop func(), err e
 	if err != nil {
 		return "", func() {}, err
 	}
-	cmd := exec.Command(path, append([]string{"server"}, args...)...)
+	args, err = withPreparedData(path, dir, append([]string{"server"}, args...))
+	if err != nil {
+		return "", func() {}, err
+	}
+	cmd := exec.Command(path, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "HOME="+dir, "TMPDIR="+dir)
 	apitest.EndWithTest(cmd, syscall.SIGKILL)

@@ -22,7 +22,7 @@ func fileDevice(path string) object {
 // A development node follows "vault audit enable file", with which Vault's tutorials begin.
 func TestAuditDeviceOfADevelopmentNode(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestAuditDeviceOfADevelopmentNode(t *testing.T) {
 // No request makes a configured node write to a file of the caller's choice.
 func TestAuditDevicesThatAreRefused(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
 	for name, target := range map[string]string{"link.log": in("profile"), "own": n.AuditDir()} {

@@ -134,7 +134,7 @@ func followAudit(t *testing.T, n *apitest.Node, flags string) (await func(text s
 
 func TestAuditDeviceMayBeNamedSearch(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	for _, method := range []string{"POST", "PUT", "DELETE"} {
 		got, want := n.Do(method, "sys/audit/search", n.Root(), nil), n.Do(method, "sys/audit/other", n.Root(), nil)
 		apitest.WantStatus(t, got, want.Status)

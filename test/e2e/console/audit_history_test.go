@@ -10,7 +10,7 @@ import (
 
 func TestAuditHistoryAndRoles(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	n.Policy("ci", `path "transit/sign/web" { capabilities = ["update"] }`)
 	n.Policy("ci", `path "transit/sign/web" { capabilities = ["update"] }

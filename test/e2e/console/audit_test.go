@@ -263,7 +263,7 @@ func TestAuditExplorer(t *testing.T) {
 func TestAuditFindsATrace(t *testing.T) {
 	t.Parallel()
 	const traceID = "7d1c09e2b6a84f53a0c4e81f92d7b365"
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	n.Do("GET", "sys/mounts", n.Root(), nil, "Traceparent", "00-"+traceID+"-51e8a3c07b9d2f46-01", "X-Correlation-Id", "<b>7")
 
 	p := logIn(t, n, n.Root(), "#/audit?trace_id="+traceID)

@@ -38,10 +38,7 @@ type server struct {
 // onOneNode runs the tests in parallel on one node.
 func onOneNode(t *testing.T, tests map[string]func(server)) {
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	// A small machine generates one RSA key at a time. If the first import had to create the RSA-4096
-	// wrapping key, the requests of the other tests could time out while they wait for their turn.
-	n.WrappingKey(t)
+	n := apitest.Prepared(t, apitest.Durability("os"))
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

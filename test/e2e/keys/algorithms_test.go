@@ -119,7 +119,7 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 // daemon then verifies each one too, and rejects tampered copies.
 func TestSignaturesVerifyInStdlib(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	message := []byte("a message that is longer than any digest, so that a missing hash shows: 0123456789")
 	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "rsa-3072", "rsa-4096"}
 	for _, typ := range types {

@@ -36,7 +36,7 @@ func wantLabelRejected(t *testing.T, r apitest.Reply, code, text string) {
 
 func TestImportedJWTKID(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	wrap := fixture.NewImporter(t, n).Wrapped
 	first := fixture.NewEd25519(t)
 	second := fixture.NewEd25519(t)

@@ -81,7 +81,7 @@ func TestThereIsOneWrappingKey(t *testing.T) {
 // An imported key keeps its public key and verifies signatures made before the import.
 func TestImportedKeyVerifiesEarlierSignatures(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	private := newEC(t, elliptic.P256())
 	digest := sha256.Sum256([]byte("signed before"))
@@ -145,7 +145,7 @@ func TestImportedKeyVerifiesEarlierSignatures(t *testing.T) {
 
 func TestImportRejectsInvalidKeys(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	ec := newEC(t, elliptic.P256())
 	good := o.Wrap(ec)
@@ -241,7 +241,7 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 // issuer's new tokens verify against the same public key.
 func TestImportedIssuerKeyVerifiesEarlierTokens(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	// These checks must wait until a rotated key becomes active. They run after the loop, so that
 	// the waits of all cases overlap.

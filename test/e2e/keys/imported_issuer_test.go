@@ -22,7 +22,7 @@ import (
 // issuer is recreated under another name.
 func TestPreImportTokens(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	key := newEC(t, elliptic.P256())
 	brought := func() object {
@@ -100,7 +100,7 @@ func TestATokenOutlivesItsProfile(t *testing.T) {
 // Verification, introspection, gateway authorization and revocation all handle such tokens.
 func TestThirdPartyJWTFormats(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	key := fixture.NewRSA(t, 2048)
 	n.Must("jwt/issuers/acme", object{"issuer": "https://legacy.example", "alg": "RS256", "import": object{"ciphertext": o.Wrapped(key)}})
@@ -154,7 +154,7 @@ func TestThirdPartyJWTFormats(t *testing.T) {
 // algorithm.
 func TestKeySelectionWithoutKID(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	first, second, never := fixture.NewRSA(t, 2048), fixture.NewRSA(t, 2048), fixture.NewRSA(t, 2048)
 	r := n.Must("jwt/issuers/acme", object{"issuer": "https://legacy.example", "alg": "RS256", "jwks_max_age": 1, "import": object{"ciphertext": o.Wrapped(first)}})
@@ -205,7 +205,7 @@ func TestKeySelectionWithoutKID(t *testing.T) {
 // Signet signs, but gains no scope from it.
 func TestCallerScpClaimGrantsNoScope(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	n.Must("jwt/issuers/acme", object{"issuer": "https://legacy.example", "import": object{"ciphertext": o.Wrapped(newEC(t, elliptic.P256()))}})
 	n.Must("jwt/issuers/acme/profiles/access", object{})
@@ -222,7 +222,7 @@ func TestCallerScpClaimGrantsNoScope(t *testing.T) {
 // an internal URL. An issuer with a generated key needs an https URL.
 func TestImportedIssuerAllowsAnyIss(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	for name, iss := range map[string]string{"name": "auth-service", "http": "http://Keycloak.internal:8080/realms/shop"} {
 		key := newEC(t, elliptic.P256())

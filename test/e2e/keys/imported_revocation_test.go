@@ -20,7 +20,7 @@ import (
 // also invalidates them.
 func TestRevocationsUnderImportedKeys(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	o := fixture.NewImporter(t, n)
 	issuer := func(iss, alg, kid string, key crypto.PrivateKey) object {
 		return object{

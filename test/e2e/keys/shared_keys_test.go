@@ -29,7 +29,7 @@ func wantNotShared(t *testing.T, r apitest.Reply) {
 
 func TestSharedKeyWarnings(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	wrap := fixture.NewImporter(t, n).Wrapped
 	first := fixture.NewEd25519(t)
 	second := fixture.NewEd25519(t)
@@ -75,7 +75,7 @@ func TestSharedKeyWarnings(t *testing.T) {
 
 func TestSharedSecretOnAnotherMount(t *testing.T) {
 	t.Parallel()
-	n := newImportNode(t)
+	n := apitest.Prepared(t)
 	secret := fixture.RandomBytes(32)
 	imported := object{"ciphertext": fixture.NewImporter(t, n).Wrapped(secret), "kid": "old"}
 	n.Must("jwt/issuers/acme", object{"issuer": "acme", "alg": "HS256", "import": imported})

@@ -16,7 +16,7 @@ import (
 // Each subtest covers a detail of the HTTP API that an existing Vault client depends on.
 func TestVaultClientCompatibility(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	for name, typ := range map[string]string{"ec": "ecdsa-p256", "ed": "ed25519", "rsa": "rsa-2048", "aes": "aes256-gcm96"} {
 		n.Must("transit/keys/"+name, object{"type": typ})
 	}
@@ -198,7 +198,7 @@ func compatNotFound(t *testing.T, n *apitest.Node) {
 		apitest.WantText(t, apitest.WantError(t, n.Post(path, n.Root(), object{"input": "aGk=", "plaintext": "aGk=", "ciphertext": "vault:v1:AAAA", "signature": "vault:v1:AAAA", "deletion_allowed": true}), 400, "key_not_found"), text)
 	}
 	apitest.WantError(t, n.Do("DELETE", "transit/keys/missing", n.Root(), nil), 400, "key_not_found")
-	other := apitest.Dev(t)
+	other := apitest.FreshDev(t)
 	if r := apitest.WantError(t, other.Do("LIST", "transit/keys", other.Root(), nil), 404, "not_found"); len(apitest.Strings(r, "errors")) != 0 {
 		t.Errorf("LIST of nothing says nothing: %s", r)
 	}

@@ -35,7 +35,7 @@ func derOf(t *testing.T, raw []byte) []byte {
 // A new user signs a JWT with curl against a development node.
 func TestANewcomerSignsAJWTWithCurl(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	form := []string{"Content-Type", "application/x-www-form-urlencoded"} // curl -d sends this Content-Type even for a JSON body
 	made := apitest.WantStatus(t, n.Do("POST", "transit/keys/web", n.Root(), `{"type":"ecdsa-p256"}`, form...), 200)
 	kid := made.Text("data", "keys", "1", "kid")
@@ -110,7 +110,7 @@ func TestANewcomerSignsAJWTWithCurl(t *testing.T) {
 // Without --data-dir, a development node leaves no files behind.
 func TestDevNodeLeavesNoFiles(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	dir := n.DataDir()
 	n.CheckAll(t)

@@ -166,9 +166,6 @@ func runPage(t *testing.T, page, script string) string {
 		script = developmentNode.ReplaceAllString(script, "$1 --listen "+address+" &\nuntil SIGNET_ADDR=http://"+address+" signet status; do sleep 0.1; done")
 	} else {
 		n := apitest.Dev(t)
-		if strings.Contains(script, "--import") || strings.Contains(script, "key import") {
-			n.WrappingKey(t)
-		}
 		if usesRoot {
 			env = append(env, "SIGNET_ADDR="+n.URL(), "SIGNET_TOKEN="+n.Root())
 			script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())

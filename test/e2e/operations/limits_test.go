@@ -283,7 +283,7 @@ func TestRequestHeaderLimits(t *testing.T) {
 // A development node accepts only loopback Host headers, which protects it against DNS rebinding.
 func TestADevNodeAnswersLoopbackNamesOnly(t *testing.T) {
 	t.Parallel()
-	n := apitest.Dev(t)
+	n := apitest.FreshDev(t)
 	_, port, err := net.SplitHostPort(n.Address())
 	apitest.NoError(t, err)
 	for _, host := range []string{"127.0.0.1", "127.0.0.1:" + port, "localhost", "LOCALHOST:" + port, "[::1]:8200", "127.9.9.9"} {

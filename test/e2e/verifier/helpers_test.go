@@ -47,10 +47,14 @@ type node struct {
 	api *daemon.Client
 }
 
+var nodeTemplate = daemon.Template{DevRootToken: "root"}
+
 func start(t *testing.T) node {
 	t.Parallel()
 	dir := t.TempDir()
 	args := []string{"server", "--dev", "--dev-root-token", "root", "--listen", daemon.AddressForTest(t)}
+	prepared := must(nodeTemplate.Copy(must(daemon.Binary()), dir))
+	args = append(args, "--data-dir", prepared.DataDir)
 	p := must(daemon.Start(context.Background(), daemon.Options{Binary: must(daemon.Binary()), Args: args, Dir: dir, Env: []string{"TMPDIR=" + dir}}))
 	t.Cleanup(func() {
 		p.Kill()

@@ -19,13 +19,13 @@ type ExistingData struct {
 
 // Adopt starts a sealed node on existing directories. The end-of-test checks also cover the earlier
 // node's audit records and secrets.
-func Adopt(t testing.TB, left ExistingData) *Node {
+func Adopt(t testing.TB, left ExistingData, more ...Option) *Node {
 	t.Helper()
 	opts := []Option{DataDir(left.DataDir), AuditDir(left.AuditDir), Shares(len(left.Shares), len(left.Shares))}
 	if !left.Now.IsZero() {
 		opts = append(opts, Clocked())
 	}
-	n := newNode(t, opts)
+	n := newNode(t, append(opts, more...))
 	if n.o.clocked {
 		n.SetClock(time.Until(left.Now))
 	}

@@ -125,8 +125,8 @@ func (c checker) healthProblems() []string {
 // fileProblems checks the node's output, audit log and data files.
 func (c checker) fileProblems() []string {
 	out := c.logProblems()
-	if _, err := os.Stat(c.node.o.dataDir); errors.Is(err, fs.ErrNotExist) && (c.node.o.dev || len(c.node.lives) == 0) {
-		return out // development nodes and nodes that never started leave no files
+	if _, err := os.Stat(c.node.o.dataDir); errors.Is(err, fs.ErrNotExist) && (c.node.o.temporary || len(c.node.lives) == 0) {
+		return out // temporary nodes and nodes that never started leave no files
 	}
 	out = append(out, modeProblems(c.node.o.dataDir, c.node.o.auditDir)...)
 	out = append(out, c.secretProblems()...)

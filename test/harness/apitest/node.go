@@ -71,15 +71,22 @@ func New(t testing.TB, opts ...Option) *Node {
 	return n
 }
 
-// Dev starts `signet server --dev`. It uses a long root token, so that CheckAll can reliably search
-// for leaked copies. The node's data is deleted when its process exits.
-func Dev(t testing.TB) *Node {
+// FreshDev is like [Dev], but starts without any data, as a user's development node does. The node's data is deleted
+// when its process exits.
+func FreshDev(t testing.TB) *Node {
 	t.Helper()
-	n := newNode(t, []Option{func(o *options) { o.dev = true }})
-	n.root = "dev-root-" + randomHex(24)
+	n := newNode(t, nil)
+	n.o.temporary = true
+	n.startDev("dev-root-" + randomHex(24))
+	return n
+}
+
+func (n *Node) startDev(rootToken string) {
+	n.t.Helper()
+	n.o.dev = true
+	n.root = rootToken
 	n.TrackSecret("the dev root token", n.root)
 	n.Start()
-	return n
 }
 
 func newNode(t testing.TB, opts []Option) *Node {

@@ -23,6 +23,7 @@ type options struct {
 	audit               string   // additional lines for the audit block
 	settings            string   // additional lines for the top level of the configuration
 	dev                 bool
+	temporary           bool   // the development node creates and deletes its own data directory
 	listen              string // API address, the same across restarts
 	network             *Network
 	under               string // parent directory of the cluster nodes' data and audit logs

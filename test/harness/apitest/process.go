@@ -52,7 +52,7 @@ func (n *Node) start() error {
 	}
 	n.setProcess(p)
 	n.lives = append(n.lives, false)
-	if n.o.dev {
+	if n.o.temporary {
 		n.findDevDirs()
 	}
 	return nil
@@ -73,6 +73,9 @@ func (n *Node) processOptions() daemon.Options {
 	}
 	if n.o.dev {
 		o.Args = daemon.DevArgs(n.root)
+		if !n.o.temporary {
+			o.Args = append(o.Args, "--data-dir", n.o.dataDir)
+		}
 	}
 	if n.o.hooked {
 		o.Env = append(o.Env, n.hookEnv()...)

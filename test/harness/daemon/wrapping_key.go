@@ -16,8 +16,8 @@ const WrappingKeyPath = "transit/wrapping_key"
 // wrappingKeyReads limits AwaitWrappingKey to about five minutes of the server's timeouts.
 const wrappingKeyReads = 7
 
-// AwaitWrappingKey returns the PEM key in the response of get, which reads [WrappingKeyPath]. A test
-// that imports keys calls it first, so that no client with a timeout makes the first read.
+// AwaitWrappingKey returns the PEM key in the response of get, which reads [WrappingKeyPath]. Unless its node
+// is a copy of a [Template], a test calls it before an import, so that no client with a timeout makes the first read.
 //
 // The first read generates an RSA-4096 key, which takes a random time. On a busy machine that can
 // outlast the server's timeout. The server then stores nothing and answers "overloaded", or

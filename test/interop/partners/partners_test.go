@@ -41,7 +41,6 @@ func TestRecipes(t *testing.T) {
 		script += block[1] + block[2]
 	}
 	n, dir := apitest.Dev(t), t.TempDir()
-	n.WrappingKey(t)
 	must(t, os.Symlink(apitest.Binary(t), filepath.Join(dir, "signet")))
 	administrator.LogIn(t, administrator.Server{Address: n.URL(), Root: n.Root()}, dir)
 	shell := func(t *testing.T, script string) string {
