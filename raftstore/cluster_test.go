@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -31,7 +30,7 @@ func newMemCluster(t *testing.T) *memCluster {
 			TrailingLogs:      1,
 
 			// An in-memory transport queues heartbeats behind appends, so a leader must outlast a slow disk sync.
-			electionTimeout: 3 * time.Second,
+			electionTimeout: stableElectionTimeout,
 		}, b)
 		if err != nil {
 			t.Fatal(err)

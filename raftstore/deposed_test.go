@@ -69,6 +69,7 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	}
 	must(t, c.stores[1].SetMemberList(c.memberList))
 	must(t, c.stores[2].SetMemberList(c.memberList))
+	c.startElection(2, 1)
 	poll.Eventually(t, "a new leader", func() bool { return c.stores[1].Leading() || c.stores[2].Leading() })
 	second, third := c.stores[1], c.stores[2]
 	if third.Leading() {

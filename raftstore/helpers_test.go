@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestMain(m *testing.M) {
@@ -127,7 +129,10 @@ func (b *recorder) count() (applies, restores int) {
 }
 
 // testTimeout bounds the wait for an event that must happen.
-const testTimeout = 20 * time.Second
+const testTimeout = poll.Timeout
+
+// beforeIdleTimeout replaces testTimeout where the idle timeout of a connection could otherwise make the test pass.
+const beforeIdleTimeout = 20 * time.Second
 
 func testContext(t testing.TB) context.Context {
 	t.Helper()

@@ -82,30 +82,53 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 		t.Errorf("fence %d, %v", index, err)
 	}
 
-	// Barrier(30) must wait until all three nodes have reached index 30. At first only nodes 0 and
-	// 1 have.
 	time.Sleep(2300 * time.Millisecond) // outlast the period in which a new leader waits for its predecessor's leases to expire
-	c.stores[0].Leases().Raise(30)
-	states[0].set(30)
-	states[1].set(30)
-	ended := make(chan time.Duration, 1)
+
+	// A barrier that ignored the reports would wait about two seconds for the leases to expire every time, but a busy
+	// machine delays only some barriers.
+	poll.Eventually(t, "a barrier ends as soon as all nodes have reported", func() bool {
+		index += 10
+		return barrierEndsWithLastReport(t, c, states, index)
+	})
+	poll.Eventually(t, "an old state is refused", func() bool {
+		return errors.Is(c.stores[2].Leases().Valid(index-1), ErrBehind)
+	})
+}
+
+// barrierEndsWithLastReport runs a barrier for an index that node2 reaches late. It reports whether the barrier waited
+// for node2, and then ended well before a lease could expire.
+func barrierEndsWithLastReport(t *testing.T, c *mesh, states []*fakeState, index uint64) bool {
+	t.Helper()
+	late := c.stores[2].Leases()
+	poll.Succeeds(t, func() error { // renews node2's lease
+		_, err := late.Fence(testContext(t))
+		return err
+	})
+
+	began := time.Now()
+	c.stores[0].Leases().Raise(index)
+	states[0].set(index)
+	states[1].set(index)
+	ended := make(chan error, 1)
 	go func() {
-		took, err := c.stores[0].Leases().Barrier(testContext(t), 30)
-		if err != nil {
-			t.Error(err)
-		}
-		ended <- took
+		_, err := c.stores[0].Leases().Barrier(testContext(t), index)
+		ended <- err
 	}()
+
 	select {
-	case <-ended:
-		t.Error("the barrier ended before node2 had the command")
+	case err := <-ended:
+		must(t, err)
+		if late.Valid(states[2].at()) == nil {
+			t.Fatal("the barrier ended while node2 still served without the command")
+		}
+		states[2].set(index)
+		return false // the machine paused until the lease had expired
 	case <-time.After(100 * time.Millisecond):
 	}
-	states[2].set(30)
-	if took := <-ended; took > 2*time.Second {
-		t.Errorf("the barrier took %v, though all reported", took)
-	}
-	poll.Eventually(t, "an old state is refused", func() bool { return errors.Is(c.stores[2].Leases().Valid(29), ErrBehind) })
+
+	states[2].set(index)
+	must(t, <-ended)
+	return time.Since(began) < time.Second
 }
 
 // A revocation barrier finishes despite an unreachable node. Without a majority all serving leases
@@ -155,9 +178,10 @@ func TestSingleNodeServesWithoutWaiting(t *testing.T) {
 	c, states := leased(t, 1)
 	states[0].set(11)
 	c.stores[0].Leases().Raise(11)
-	took, err := c.stores[0].Leases().Barrier(testContext(t), 11)
-	if err != nil || took > time.Second {
-		t.Errorf("%v, %v", took, err)
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel() // a barrier that waits at all returns the context's error
+	if _, err := c.stores[0].Leases().Barrier(canceled, 11); err != nil {
+		t.Errorf("the barrier didn't end immediately: %v", err)
 	}
 	c.stores[0].Leases().StopServing()
 	if c.stores[0].Leases().Valid(11) == nil || c.stores[0].Leases().Held() {

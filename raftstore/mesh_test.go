@@ -10,6 +10,9 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/test/harness/poll"
 )
@@ -57,9 +60,21 @@ func newMesh(t testing.TB, n int) *mesh {
 	return newMeshWith(t, n, Options{})
 }
 
-// newMeshWith is like newMesh but opens every node with o.
+const (
+	// stableElectionTimeout lets a leader outlast the pauses of a busy machine.
+	stableElectionTimeout = 3 * time.Second
+
+	productionElectionTimeout = 500 * time.Millisecond
+)
+
+// newMeshWith is like newMesh but opens every node with o. Several voters get stableElectionTimeout by default. A sole
+// voter can't be deposed, so it keeps the timeouts of production.
 func newMeshWith(t testing.TB, n int, o Options) *mesh {
 	t.Helper()
+	if n > 1 && o.electionTimeout == 0 {
+		o.electionTimeout = stableElectionTimeout
+	}
+
 	c := &mesh{t: t, ca: newTestCA(t), options: o}
 	c.memberList = &MemberList{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
 	for i := range n {
@@ -114,6 +129,19 @@ func (c *mesh) join(i int) {
 	id := fmt.Sprint("node", i)
 	must(c.t, c.stores[0].AddReplica(testContext(c.t), id))
 	must(c.t, c.stores[i].Join(c.memberList, c.ca.sign(c.t, id, c.stores[i].identity.Public)))
+}
+
+// startElection has one node tell another to become a candidate now, instead of after its election timeout.
+func (c *mesh) startElection(from, candidate int) {
+	c.t.Helper()
+	sender := []byte(c.stores[from].identity.NodeID)
+	request := &raft.TimeoutNowRequest{
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: sender, Addr: sender},
+	}
+
+	id := c.stores[candidate].identity.NodeID
+	var response raft.TimeoutNowResponse
+	must(c.t, c.stores[from].transport.TimeoutNow(raft.ServerID(id), raft.ServerAddress(id), request, &response))
 }
 
 func (c *mesh) waitApplied(want ...string) {

@@ -41,7 +41,7 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	network.stall()
 	wantErr(t, ask(time.Second), ErrNoAnswer)
 	network.resume()
-	if !poll.Within(testTimeout, func() bool { return network.ended.Load() > 0 }) { // less than the idle timeout
+	if !poll.Within(beforeIdleTimeout, func() bool { return network.ended.Load() > 0 }) {
 		t.Fatal("the connection is still open")
 	}
 	time.Sleep(100 * time.Millisecond)

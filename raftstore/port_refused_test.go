@@ -73,6 +73,7 @@ func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	c.memberList = c.memberList.With(gone)
 	must(t, c.stores[0].SetMemberList(c.memberList))
 	must(t, c.stores[1].SetMemberList(c.memberList))
+	c.options.electionTimeout = productionElectionTimeout // node2 is refused only when it asks for votes
 	c.open(2)
 	poll.Eventually(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
 	if c.stores[0].RefusedByPeers() || c.stores[1].RefusedByPeers() {

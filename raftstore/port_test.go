@@ -174,7 +174,7 @@ func getsResponse(t *testing.T, address string, config *tls.Config) bool {
 	conn, err := net.Dial("tcp", address)
 	must(t, err)
 	defer conn.Close()
-	must(t, conn.SetDeadline(time.Now().Add(5*time.Second)))
+	must(t, conn.SetDeadline(time.Now().Add(testTimeout)))
 	tlsConn := tls.Client(conn, config)
 	if tlsConn.Handshake() != nil {
 		return false
@@ -189,7 +189,7 @@ func getsResponse(t *testing.T, address string, config *tls.Config) bool {
 // A removed node is disconnected, cannot reconnect and cannot disturb the remaining members.
 func TestRemovedNodeIsDisconnected(t *testing.T) {
 	t.Parallel()
-	testtier.SkipIfQuick(t, "waits for several election timeouts")
+	testtier.SkipIfQuick(t, "waits for an election timeout")
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
 	c.waitApplied("three")
@@ -200,7 +200,7 @@ func TestRemovedNodeIsDisconnected(t *testing.T) {
 	c.memberList = c.memberList.With(gone)
 	must(t, c.stores[0].SetMemberList(c.memberList))
 	must(t, c.stores[1].SetMemberList(c.memberList))
-	closed := poll.Within(testTimeout, func() bool { // less than the idle timeout
+	closed := poll.Within(beforeIdleTimeout, func() bool {
 		for _, s := range c.stores[:2] {
 			s.port.mu.Lock()
 			open := len(slices.Collect(func(yield func(int) bool) {
@@ -223,7 +223,11 @@ func TestRemovedNodeIsDisconnected(t *testing.T) {
 	if _, err := c.stores[2].CallPeer(testContext(t), "node0", "x", nil); err == nil {
 		t.Error("a removed node is answered")
 	}
-	time.Sleep(3 * time.Second) // give the removed node time to attempt an election
+	poll.Eventually(t, "the removed node's election timeout passes", func() bool {
+		leader, _ := c.stores[2].Leader()
+		return leader == ""
+	})
+	time.Sleep(time.Second) // give the removed node time to attempt an election
 	propose(t, c.stores[0], "two")
 	if now := c.stores[0].Term(); now != term || !c.stores[0].Leading() {
 		t.Errorf("a removed node disturbed the others: term %d, before %d", now, term)

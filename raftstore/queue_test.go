@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -86,10 +87,11 @@ func TestEnqueueWaitIsBoundedWhenRaftStalls(t *testing.T) {
 	s.logStore.db = disk
 	var proposals []*Proposal
 	var longest time.Duration
+	elapsed := clockWithoutPauses(t)
 	for i := range 5 * maxQueued {
-		began := time.Now()
+		began := elapsed()
 		proposals = append(proposals, s.Enqueue([]byte(fmt.Sprint("entry", i))))
-		longest = max(longest, time.Since(began))
+		longest = max(longest, elapsed()-began)
 	}
 	close(disk.resume)
 	if longest > maxQueued*s.enqueueTimeout/2 {
@@ -110,6 +112,20 @@ func TestEnqueueWaitIsBoundedWhenRaftStalls(t *testing.T) {
 	if got := b.read(); refused == 0 || !slices.Equal(got, want) {
 		t.Errorf("%d refused; applied %q, not %q", refused, got, want)
 	}
+}
+
+// clockWithoutPauses returns a clock that stands still while a busy machine doesn't run this process, because a ticker
+// drops the ticks that it misses.
+func clockWithoutPauses(t *testing.T) (elapsed func() time.Duration) {
+	const step = 10 * time.Millisecond
+	var ticks atomic.Int64
+	ctx := t.Context()
+	go func() {
+		for tick := time.Tick(step); ctx.Err() == nil; <-tick {
+			ticks.Add(1)
+		}
+	}()
+	return func() time.Duration { return time.Duration(ticks.Load()) * step }
 }
 
 // stalledStorage blocks log writes until resume is closed.

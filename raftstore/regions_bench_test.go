@@ -16,7 +16,11 @@ func BenchmarkDistantReplica(b *testing.B) {
 	const warmUp, duration = 5 * time.Second, 15 * time.Second
 	for _, rate := range []float64{2000, 4000, 8000} {
 		b.Run(fmt.Sprint(rate), func(b *testing.B) {
-			c := newMeshWith(b, 2, Options{TrailingLogs: 512, SnapshotInterval: time.Second})
+			c := newMeshWith(b, 2, Options{
+				TrailingLogs:     512,
+				SnapshotInterval: time.Second,
+				electionTimeout:  productionElectionTimeout,
+			})
 			leader := c.stores[0]
 			must(b, leader.raft.Load().DemoteVoter("node1", 0, 0).Error())
 			moveAway(c, 1, 250*time.Millisecond)

@@ -13,9 +13,12 @@ import (
 func TestSuccessorStartsNoElectionOnAnOldLog(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)
+	propose(t, c.stores[0], "one")
+	c.waitApplied("one") // the others now know that they are voters
 	var first raft.Log
 	must(t, c.stores[0].logStore.GetLog(1, &first))
 	closeStore(t, c.stores[0])
+	c.startElection(2, 1)
 	var leader *Store
 	poll.Eventually(t, "the others remove node0", func() bool {
 		for _, s := range c.stores[1:] {

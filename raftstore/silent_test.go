@@ -83,7 +83,7 @@ func TestTimeoutClosesIdlePeerConnections(t *testing.T) {
 
 	l.Silence()
 	wantErr(t, callWithin(t, c.stores[0], renewTimeout, "other"), context.DeadlineExceeded)
-	must(t, callWithin(t, c.stores[0], testTimeout, "other"))
+	must(t, callWithin(t, c.stores[0], beforeIdleTimeout, "other"))
 }
 
 // An RPC without any deadline stands for a snapshot transfer, whose deadline can be hours away.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/raftstore/internal/logfile"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestSnapshotAndTail(t *testing.T) {
@@ -74,11 +75,7 @@ func TestAutomaticSnapshots(t *testing.T) {
 			want = append(want, fmt.Sprint(round, "-", i))
 			propose(t, s, want[len(want)-1])
 		}
-		for deadline := time.Now().Add(testTimeout); s.Indexes().LastSnapshot == before; time.Sleep(time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatal("no snapshot came")
-			}
-		}
+		poll.Eventually(t, "a snapshot is taken", func() bool { return s.Indexes().LastSnapshot != before })
 	}
 	closeStore(t, s) // closing waits for the log compaction that follows a snapshot
 	summary, err := logfile.Check(filepath.Join(dir, logFile))
