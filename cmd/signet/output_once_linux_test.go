@@ -8,10 +8,10 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // serveSecrets serves responses that contain one-time secrets.
@@ -60,10 +60,10 @@ func TestOneTimeSecretOnStdoutFailure(t *testing.T) {
 			person, screened := ptytest.Open(t)
 			code = run(args, null, full, screened)
 			seen := ptytest.Screen(t, person)
-			for end := time.Now().Add(10 * time.Second); !strings.Contains(seen, "hint: ") && time.Now().Before(end); {
-				time.Sleep(time.Millisecond) // terminal output arrives asynchronously
+			poll.Eventually(t, "the terminal shows the hint", func() bool {
 				seen += ptytest.Screen(t, person)
-			}
+				return strings.Contains(seen, "hint: ")
+			})
 			if code != cli.ExitError || !strings.Contains(seen, "canary") || strings.Contains(seen, advice) {
 				t.Errorf("%s at a terminal: exit code %d\n%s", args, code, seen)
 			}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // accepted returns a channel that receives every connection that l accepts.
@@ -43,7 +45,7 @@ func dialFrom(t *testing.T, source string, to net.Addr) net.Conn {
 
 func isClosed(t *testing.T, conn net.Conn) {
 	t.Helper()
-	_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
+	_ = conn.SetReadDeadline(time.Now().Add(poll.Timeout))
 	var timeout net.Error
 	if _, err := conn.Read(make([]byte, 1)); err == nil || (errors.As(err, &timeout) && timeout.Timeout()) {
 		t.Errorf("the connection is open: %v", err)

@@ -70,7 +70,7 @@ func TestRestoreIsAtomicAcrossKills(t *testing.T) {
 			_, err := from.Client(root).Raft().Restore(context.Background(), bytes.NewReader(raw), client.RestoreOptions{Force: true})
 			outcome <- err
 		}()
-		end := time.Now().Add(10 * time.Second)
+		end := time.Now().Add(poll.Timeout)
 		for most := 0; time.Now().Before(end); time.Sleep(time.Millisecond) {
 			now := stagedPieces(from)
 			if most = max(most, now); now >= kill.when || most > 0 && now == 0 || len(outcome) > 0 {

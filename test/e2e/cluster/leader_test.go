@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/link"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func serves(n *apitest.Node) bool {
@@ -213,7 +214,7 @@ func stopAndLead(t *testing.T, c *apitest.Cluster, i int) {
 	})
 	given := make(chan bool, 1)
 	go func() { // keep trying to transfer leadership back to the frozen node
-		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
+		for end := time.Now().Add(poll.Timeout); time.Now().Before(end); {
 			r, err := others[1].Send(http.MethodPut, "sys/step-down", root, fixture.ServerID(home.ID()))
 			if err == nil && r.Status == 204 {
 				given <- true

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // newFastIssuer creates an issuer whose new key versions start signing two seconds after a
@@ -106,14 +107,15 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	}
 	for _, operation := range []string{"jwt/rotate", "jwt/activate", "jwt/unpublish"} {
 		var types []string
-		for deadline := time.Now().Add(10 * time.Second); len(types) < 2 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+		poll.Eventually(t, operation+" has two audit records", func() bool {
 			// The audit log is polled, because the outcome is recorded only after the change is
 			// visible.
 			types = nil
 			for _, rec := range fixture.Records(t, n, func(r audit.Parsed) bool { return r.Operation == operation && r.Outcome != audit.OutcomeRefused }) {
 				types = append(types, rec.Type)
 			}
-		}
+			return len(types) >= 2
+		})
 		if len(types) != 2 || types[0] != audit.TypeIntent || types[1] != audit.TypeOutcome {
 			t.Errorf("%s: records %v", operation, types)
 		}

@@ -89,19 +89,15 @@ func TestHangupReloadsTheCertificate(t *testing.T) {
 	replace(t, key, freshKey)
 	apitest.NoError(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
 	after := before
-	for end := time.Now().Add(10 * time.Second); after.Equal(before) && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	poll.Eventually(t, "the new certificate is served", func() bool {
 		after = served(t, n)
-	}
-	if after.Equal(before) {
-		t.Fatal("the old certificate is still served")
-	}
+		return !after.Equal(before)
+	})
 
 	apitest.NoError(t, os.WriteFile(cert, []byte("no certificate"), 0o600), syscall.Kill(n.Pid(), syscall.SIGHUP))
-	for end := time.Now().Add(10 * time.Second); !strings.Contains(n.Log(), "could not reload") && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-	}
-	if !strings.Contains(n.Log(), "could not reload") {
-		t.Error("a broken certificate is not in the log")
-	}
+	poll.Eventually(t, "the broken certificate is in the log", func() bool {
+		return strings.Contains(n.Log(), "could not reload")
+	})
 	if !served(t, n).Equal(after) {
 		t.Error("a broken certificate replaced the one in use")
 	}

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestExecSeal(t *testing.T) {
@@ -93,14 +93,10 @@ func awaitExit(t *testing.T, file string) {
 	t.Helper()
 	pid, err := os.ReadFile(file)
 	apitest.NoError(t, err)
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if stat, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/stat"); err != nil || strings.Contains(string(stat), ") Z ") {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("what the command had started still runs")
-		}
-	}
+	poll.Eventually(t, "the process that the command started exits", func() bool {
+		stat, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/stat")
+		return err != nil || strings.Contains(string(stat), ") Z ")
+	})
 }
 
 // badWraps checks that a seal migration rejects two faulty configurations. In the first, the wrap

@@ -145,13 +145,10 @@ func (c *Cluster) Unseal(n *Node) {
 	})
 }
 
-// clusterTimeout bounds the wait for elections, joins and other automatic cluster actions.
-const clusterTimeout = 30 * time.Second
-
 // Eventually polls a condition, and fails the test if it does not become true in time.
 func (c *Cluster) Eventually(label string, is func() bool) {
 	c.t.Helper()
-	if !poll.Within(clusterTimeout, is) {
+	if !poll.Within(poll.Timeout, is) {
 		c.t.Fatalf("timed out waiting until: %s\n%s", label, c.State())
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // errDown is returned by Send while the node is stopped.
@@ -127,12 +129,12 @@ func (c *httpClient) Post(path, token string, body any) Reply {
 	return c.Do(http.MethodPost, path, token, body)
 }
 
-// DoRetrying is like Do, but retries on the error codes no_lease and no_leader for up to 30 s, as
+// DoRetrying is like Do, but retries on the error codes no_lease and no_leader for up to [poll.Timeout], as
 // real clients do. A busy machine can cause either error. Retrying is safe, because the request had
 // no effect.
 func (c *httpClient) DoRetrying(method, path, token string, body any, headers ...string) Reply {
 	c.t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(poll.Timeout); ; time.Sleep(50 * time.Millisecond) {
 		r := c.Do(method, path, token, body, headers...)
 		if r.Status != http.StatusServiceUnavailable || r.Code() != "no_lease" && r.Code() != "no_leader" || time.Now().After(deadline) {
 			return r

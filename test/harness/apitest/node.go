@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Node is one server: its directories, which survive restarts, and its current process, if any.
@@ -194,6 +195,7 @@ func (n *Node) Client(token string) *client.Client {
 	n.t.Helper()
 	c, err := client.New(client.Config{
 		Addresses: []string{n.URL()}, Token: client.StaticToken(wire.SecretOf(token)), CACert: n.o.cert,
+		Timeout: poll.Timeout, // generating an RSA key can outlast the default
 	})
 	if err != nil {
 		n.t.Fatal(err)

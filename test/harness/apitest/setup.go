@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Init initializes the cluster and remembers the shares and the root token.
@@ -45,7 +46,7 @@ func (n *Node) initWith(body map[string]any) Reply {
 func (n *Node) AwaitUnsealed() {
 	n.t.Helper()
 	var r Reply
-	for end := time.Now().Add(daemon.StartTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(poll.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if r = n.Get("sys/health", ""); r.Status == http.StatusOK {
 			return
 		}
