@@ -61,7 +61,9 @@ func (t *transport) awaitReturn(id raft.ServerID, term uint64) {
 }
 
 func (t *transport) replicatesTo(id raft.ServerID, term uint64) bool {
-	r := t.store.raft.Load()
-	return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term &&
-		slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id })
+	r := t.store.node.Load()
+	return r != nil && r.raft.State() == raft.Leader && r.raft.CurrentTerm() == term &&
+		slices.ContainsFunc(r.raft.GetConfiguration().Configuration().Servers, func(s raft.Server) bool {
+			return s.ID == id
+		})
 }

@@ -20,7 +20,7 @@ func TestFailureIsHeldBackWhileAFollowerIsAway(t *testing.T) {
 			c.publishMemberList()
 			c.waitApplied("meanwhile")
 		},
-		"it is removed":     func(c *mesh) { must(c.t, c.stores[0].raft.Load().RemoveServer("node1", 0, 0).Error()) },
+		"it is removed":     func(c *mesh) { must(c.t, c.stores[0].node.Load().raft.RemoveServer("node1", 0, 0).Error()) },
 		"the leader stops":  func(c *mesh) { closeStore(c.t, c.stores[0]) },
 		"a transfer begins": func(c *mesh) { _ = c.stores[0].TransferLeadership(testContext(c.t), "node1") },
 	} {
@@ -65,9 +65,9 @@ func awaitFailedHeartbeat(t *testing.T, leader *Store) {
 		return failed
 	})
 
-	r := leader.raft.Load()
-	r.RegisterObserver(observer)
-	defer r.DeregisterObserver(observer)
+	r := leader.node.Load()
+	r.raft.RegisterObserver(observer)
+	defer r.raft.DeregisterObserver(observer)
 
 	poll.Eventually(t, "a heartbeat fails", func() bool { return len(failures) != 0 })
 }

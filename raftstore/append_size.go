@@ -82,7 +82,7 @@ func (t *transport) resize(r *node, id raft.ServerID, a *raft.AppendEntriesReque
 	if len(a.Entries) == 0 {
 		return false
 	}
-	last := r.LastIndex()
+	last := r.raft.LastIndex()
 	if last > a.Entries[len(a.Entries)-1].Index && !t.replicatesTo(id, a.Term) {
 		last = 0 // a removed follower gets nothing beyond its removal
 	}

@@ -80,7 +80,7 @@ func lagBehind(t *testing.T, entries []string) (*heldAppends, *recorder) {
 	t.Helper()
 	c := newMesh(t, 2)
 	leader, replica := c.stores[0], c.stores[1]
-	must(t, leader.raft.Load().DemoteVoter("node1", 0, 0).Error())
+	must(t, leader.node.Load().raft.DemoteVoter("node1", 0, 0).Error())
 	propose(t, leader, "first")
 	c.waitApplied("first")
 	poll.Eventually(t, "the leader has the replica's response", func() bool { return leader.appends.compactable(leader.LastIndex()+1) < leader.LastIndex() })

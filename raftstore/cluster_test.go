@@ -48,7 +48,7 @@ func newMemCluster(t *testing.T) *memCluster {
 		if err := startFollower(s); err != nil {
 			t.Fatal(err)
 		}
-		add := c.stores[0].raft.Load().AddVoter(raft.ServerID(s.identity.NodeID), inMemory(s).LocalAddr(), 0, 0)
+		add := c.stores[0].node.Load().raft.AddVoter(raft.ServerID(s.identity.NodeID), inMemory(s).LocalAddr(), 0, 0)
 		if err := add.Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +64,7 @@ func startFollower(s *Store) error {
 	if err != nil {
 		return err
 	}
-	s.raft.Store(&node{Raft: r, shutdown: func() raft.Future { return r.Shutdown() }})
+	s.node.Store(&node{raft: r, shutdown: func() raft.Future { return r.Shutdown() }})
 	s.background.Go(func() { s.watchLeadership(r, notify) })
 	return nil
 }

@@ -38,11 +38,11 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	t.Parallel()
 	c := newMeshWith(t, 4, Options{TrailingLogs: 4096})
 	old := c.stores[0]
-	must(t, old.raft.Load().DemoteVoter("node3", 0, 0).Error())
+	must(t, old.node.Load().raft.DemoteVoter("node3", 0, 0).Error())
 	propose(t, old, "one")
 	c.waitApplied("one")
 
-	oldTerm := old.raft.Load().CurrentTerm()
+	oldTerm := old.node.Load().raft.CurrentTerm()
 	disk := &slowRead{index: old.LastIndex() + 1, release: make(chan struct{})}
 	release := sync.OnceFunc(func() { close(disk.release) })
 	defer release()

@@ -220,7 +220,7 @@ func TestRaftThatStopsByItself(t *testing.T) {
 	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
-	s.raft.Load().Raft.Shutdown() // simulate raft shutting itself down after the node's removal from the cluster
+	s.node.Load().raft.Shutdown() // simulate raft shutting itself down after the node's removal from the cluster
 	wantErr(t, fatalOf(t, s), ErrStopped)
 	_, err := s.Propose(testContext(t), []byte("x"))
 	wantErr(t, err, ErrNotProposed, ErrStopped)

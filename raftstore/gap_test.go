@@ -47,7 +47,7 @@ func TestASurvivorThatCaughtUpBySnapshot(t *testing.T) {
 			propose(t, c.stores[0], "one")
 			c.waitApplied("one")
 			must(t, c.stores[2].Close())
-			must(t, c.stores[0].raft.Load().DemoteVoter("node2", 0, 0).Error())
+			must(t, c.stores[0].node.Load().raft.DemoteVoter("node2", 0, 0).Error())
 			propose(t, c.stores[0], "two")
 			propose(t, c.stores[0], "three")
 			c.catchUpBySnapshot(2)

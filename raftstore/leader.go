@@ -61,8 +61,8 @@ func (s *Store) watchLeadership(r *raft.Raft, notices <-chan bool) {
 // Comparing the terms detects leadership that was lost and regained.
 func (s *Store) leaderState() (term uint64, since time.Time, leads bool, changed <-chan struct{}) {
 	leading, term, since, changed := s.leader.get()
-	r := s.raft.Load()
-	if !leading || r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || s.Err() != nil {
+	r := s.node.Load()
+	if !leading || r == nil || r.raft.State() != raft.Leader || r.raft.CurrentTerm() != term || s.Err() != nil {
 		return 0, time.Time{}, false, changed
 	}
 	if s.leader.deposed.Load() == term {
@@ -94,12 +94,12 @@ func (s *Store) LeaderSince() time.Time {
 
 // Leader returns the id and address of the leader known to this node, or empty strings.
 func (s *Store) Leader() (id, address string) {
-	r := s.raft.Load()
+	r := s.node.Load()
 	if r == nil {
 		return "", ""
 	}
-	a, i := r.LeaderWithID()
-	if string(i) == s.identity.NodeID && s.leader.deposed.Load() == r.CurrentTerm() {
+	a, i := r.raft.LeaderWithID()
+	if string(i) == s.identity.NodeID && s.leader.deposed.Load() == r.raft.CurrentTerm() {
 		a, i = "", ""
 	}
 	if i != "" {

@@ -22,7 +22,7 @@ func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 // DeleteRange implements raft.LogStore. A leader deletes only to compact its log, and then keeps the entries that a
 // lagging follower is about to need. Otherwise a distant follower would have to install every snapshot.
 func (c cachedLog) DeleteRange(first, last uint64) error {
-	if r := c.store.raft.Load(); r != nil && r.State() == raft.Leader {
+	if r := c.store.node.Load(); r != nil && r.raft.State() == raft.Leader {
 		if last = c.store.appends.compactable(last); last < first {
 			return nil
 		}

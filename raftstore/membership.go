@@ -149,11 +149,11 @@ type Server struct {
 
 // Servers returns this node's latest raft configuration, which may be uncommitted.
 func (s *Store) Servers() ([]Server, error) {
-	r := s.raft.Load()
+	r := s.node.Load()
 	if r == nil {
 		return nil, ErrNotBootstrapped
 	}
-	future := r.GetConfiguration()
+	future := r.raft.GetConfiguration()
 	if err := future.Error(); err != nil {
 		return nil, err
 	}
@@ -209,7 +209,7 @@ func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.In
 	answer := make(chan error, 1)
 	go func() {
 		defer s.proposals.Done()
-		answer <- change(r.Raft).Error()
+		answer <- change(r.raft).Error()
 	}()
 	select {
 	case err = <-answer:
@@ -244,10 +244,10 @@ func (s *Store) TransferLeadership(ctx context.Context, nodeID string) error {
 	go func() {
 		defer s.proposals.Done()
 		if nodeID == "" {
-			answer <- r.LeadershipTransfer().Error()
+			answer <- r.raft.LeadershipTransfer().Error()
 			return
 		}
-		answer <- r.LeadershipTransferToServer(raft.ServerID(nodeID), raft.ServerAddress(nodeID)).Error()
+		answer <- r.raft.LeadershipTransferToServer(raft.ServerID(nodeID), raft.ServerAddress(nodeID)).Error()
 	}()
 	select {
 	case err = <-answer:
@@ -264,27 +264,27 @@ func (s *Store) TransferLeadership(ctx context.Context, nodeID string) error {
 
 // Term returns this node's current term. The node has not voted in any later term.
 func (s *Store) Term() uint64 {
-	r := s.raft.Load()
+	r := s.node.Load()
 	if r == nil {
 		return 0
 	}
-	return r.CurrentTerm()
+	return r.raft.CurrentTerm()
 }
 
 // LastIndex returns the index of the last log entry, which may be uncommitted.
 func (s *Store) LastIndex() uint64 {
-	r := s.raft.Load()
+	r := s.node.Load()
 	if r == nil {
 		return 0
 	}
-	return r.LastIndex()
+	return r.raft.LastIndex()
 }
 
 // LastContact returns when this node last heard from a leader. It is meaningful only on a follower.
 func (s *Store) LastContact() time.Time {
-	r := s.raft.Load()
+	r := s.node.Load()
 	if r == nil {
 		return time.Time{}
 	}
-	return r.LastContact()
+	return r.raft.LastContact()
 }

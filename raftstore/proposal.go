@@ -26,7 +26,7 @@ func (s *Store) Enqueue(data []byte) *Proposal {
 		p.finish(nil, err)
 		return p
 	}
-	s.queue.add(queued{p, r, data})
+	s.queue.add(queued{p, r.raft, data})
 	return p
 }
 
@@ -75,7 +75,7 @@ func (s *Store) beginOperation() (*node, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.raft.Load()
+	r := s.node.Load()
 	switch {
 	case s.closing:
 		return nil, ErrClosed
@@ -182,7 +182,7 @@ func (s *Store) Barrier(ctx context.Context) error {
 	go func() {
 		defer s.proposals.Done()
 		s.queue.flush() // hand all queued proposals to raft first, so that the barrier waits for them too
-		answer <- r.Barrier(s.enqueueTimeout).Error()
+		answer <- r.raft.Barrier(s.enqueueTimeout).Error()
 	}()
 	select {
 	case err = <-answer:
@@ -211,12 +211,12 @@ func (s *Store) Barrier(ctx context.Context) error {
 // applied. If ctx ends first, the snapshot still completes. Errors: ErrNotBootstrapped, ErrClosed,
 // the store's fatal error, ctx.Err(), write errors.
 func (s *Store) Snapshot(ctx context.Context) error {
-	r := s.raft.Load()
+	r := s.node.Load()
 	if r == nil {
 		return ErrNotBootstrapped
 	}
 	answer := make(chan error, 1)
-	go func() { answer <- r.Snapshot().Error() }()
+	go func() { answer <- r.raft.Snapshot().Error() }()
 	select {
 	case err := <-answer:
 		switch {

@@ -140,7 +140,7 @@ func TestCloseWithProposalsUnderWay(t *testing.T) {
 	<-b.blocked
 	closed := make(chan error)
 	go func() { closed <- s.Close() }()
-	for s.raft.Load().State() != raft.Shutdown { // wait until Close gives up on the proposal and shuts raft down
+	for s.node.Load().raft.State() != raft.Shutdown { // wait until Close gives up on the proposal and shuts raft down
 		runtime.Gosched()
 	}
 	_, err := s.Propose(testContext(t), []byte("late"))

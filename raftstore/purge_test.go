@@ -75,9 +75,9 @@ func TestAppendIsResentAfterPurge(t *testing.T) {
 	c, leader := newScripted(t)
 	follower := c.stores[1]
 	must(t, follower.Join(c.memberList, c.ca.sign(t, "node1", follower.identity.Public)))
-	timings := follower.raft.Load().ReloadableConfig()
+	timings := follower.node.Load().raft.ReloadableConfig()
 	timings.TrailingLogs = 512 // the default, so that only the purge drops entries
-	must(t, follower.raft.Load().ReloadConfig(timings))
+	must(t, follower.node.Load().raft.ReloadConfig(timings))
 	accepts := func(a *raft.AppendEntriesRequest) bool {
 		var answer raft.AppendEntriesResponse
 		must(t, leader.sendAppend("node1", "node1", a, &answer))

@@ -26,7 +26,7 @@ type queue struct {
 
 type queued struct {
 	proposal *Proposal
-	raft     *node
+	raft     *raft.Raft
 	data     []byte
 }
 

@@ -34,7 +34,7 @@ func TestQueuedEntriesAreBatchedInOrder(t *testing.T) {
 	s := openLeader(t, t.TempDir(), b)
 	first := s.Enqueue([]byte("block:"))
 	<-b.blocked
-	had := s.raft.Load().LastIndex()
+	had := s.node.Load().raft.LastIndex()
 	var proposals []*Proposal
 	want := []string{"block:"}
 	for i := range 40 {
@@ -42,7 +42,7 @@ func TestQueuedEntriesAreBatchedInOrder(t *testing.T) {
 		proposals, want = append(proposals, s.Enqueue([]byte(entry))), append(want, entry)
 	}
 	time.Sleep(50 * time.Millisecond)
-	if has := s.raft.Load().LastIndex(); has != had {
+	if has := s.node.Load().raft.LastIndex(); has != had {
 		t.Errorf("raft was given %d more while it was busy", has-had)
 	}
 	close(b.block)

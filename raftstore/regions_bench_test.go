@@ -22,7 +22,7 @@ func BenchmarkDistantReplica(b *testing.B) {
 				electionTimeout:  productionElectionTimeout,
 			})
 			leader := c.stores[0]
-			must(b, leader.raft.Load().DemoteVoter("node1", 0, 0).Error())
+			must(b, leader.node.Load().raft.DemoteVoter("node1", 0, 0).Error())
 			moveAway(c, 1, 250*time.Millisecond)
 			replica := c.machines[1]
 

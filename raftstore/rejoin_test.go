@@ -42,9 +42,9 @@ func TestSuccessorStartsNoElectionOnAnOldLog(t *testing.T) {
 	if servers, err := successor.Servers(); err != nil || len(servers) != 1 || !servers[0].Voter {
 		t.Fatalf("the successor's configuration: %v, %v", servers, err)
 	}
-	timeout := func() any { return successor.raft.Load().ReloadableConfig().HeartbeatTimeout }
-	if timeout() != noElection || successor.raft.Load().State() != raft.Follower {
-		t.Fatalf("the successor is %v, with a timeout of %v", successor.raft.Load().State(), timeout())
+	timeout := func() any { return successor.node.Load().raft.ReloadableConfig().HeartbeatTimeout }
+	if timeout() != noElection || successor.node.Load().raft.State() != raft.Follower {
+		t.Fatalf("the successor is %v, with a timeout of %v", successor.node.Load().raft.State(), timeout())
 	}
 
 	c.admit(0) // it has another port now

@@ -143,7 +143,7 @@ func TestFollowerAbandonsASilentSnapshot(t *testing.T) {
 	request := &raft.InstallSnapshotRequest{
 		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
 		SnapshotVersion: raft.SnapshotVersionMax, Term: leader.Term(), LastLogIndex: 1000, LastLogTerm: leader.Term(), Size: 1 << 30,
-		Configuration: raft.EncodeConfiguration(leader.raft.Load().GetConfiguration().Configuration()),
+		Configuration: raft.EncodeConfiguration(leader.node.Load().raft.GetConfiguration().Configuration()),
 	}
 	rest, stalled := io.Pipe()
 	defer stalled.Close()

@@ -27,7 +27,7 @@ func snapshotThreshold(least uint64, size, logged int64) uint64 {
 
 // snapshotPacer adapts raft's snapshot threshold to the sizes of the state and the log.
 type snapshotPacer struct {
-	raft      *atomic.Pointer[node] // holds nil until raft runs
+	node      *atomic.Pointer[node] // holds nil until raft runs
 	snapshots *snapshots
 	log       hclog.Logger
 	least     uint64 // minimum number of entries between snapshots (Options.SnapshotThreshold)
@@ -38,19 +38,19 @@ type snapshotPacer struct {
 
 // update recomputes raft's snapshot threshold.
 func (p *snapshotPacer) update() {
-	r := p.raft.Load()
+	r := p.node.Load()
 	if r == nil { // raft is not running yet; Store.start will call update again
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	next := r.ReloadableConfig()
+	next := r.raft.ReloadableConfig()
 	threshold := snapshotThreshold(p.least, p.snapshots.size.Load(), p.logged.Load())
 	if next.SnapshotThreshold == threshold {
 		return
 	}
 	next.SnapshotThreshold = threshold
-	if err := r.ReloadConfig(next); err != nil {
+	if err := r.raft.ReloadConfig(next); err != nil {
 		p.log.Warn("could not update the snapshot threshold", "error", err)
 	}
 }

@@ -38,12 +38,12 @@ func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
 		time.Sleep(10 * time.Millisecond) // let the first snapshot happen as soon as it is due
 	}
 	least := uint64(12 * 16384 / typicalEntrySize) // the snapshot threshold grows with the last snapshot's size, which is at least 12 of the 16 KiB entries
-	poll.Eventually(t, "the next snapshot comes later", func() bool { return s.raft.Load().ReloadableConfig().SnapshotThreshold >= least })
+	poll.Eventually(t, "the next snapshot comes later", func() bool { return s.node.Load().raft.ReloadableConfig().SnapshotThreshold >= least })
 	closeStore(t, s)
 	s, err = Open(o, newRecorder())
 	must(t, err)
 	defer s.Close()
-	if got := s.raft.Load().ReloadableConfig(); got.SnapshotThreshold < least || got.HeartbeatTimeout != 50*time.Millisecond {
+	if got := s.node.Load().raft.ReloadableConfig(); got.SnapshotThreshold < least || got.HeartbeatTimeout != 50*time.Millisecond {
 		t.Errorf("after a restart: %+v, want %d at least", got, least)
 	}
 	before := s.Indexes().LastSnapshot

@@ -30,7 +30,7 @@ type Store struct {
 	peers     *peers // connections to other nodes; nil if Options.Listen is empty
 	leases    *Leases
 
-	raft          atomic.Pointer[node] // running raft instance; nil until the node is part of a cluster
+	node          atomic.Pointer[node] // running raft instance; nil until the node is part of a cluster
 	appliedAtOpen atomic.Uint64        // lower bound on the log index that this node had applied in its previous run
 	leader        leadership
 
@@ -67,7 +67,8 @@ type Store struct {
 
 // node is a running raft instance.
 type node struct {
-	*raft.Raft
+	// If raft were embedded, atomic.Pointer[node] would make every importer compile wrappers for all of its methods.
+	raft *raft.Raft
 	logs raft.LogStore // the log as raft reads it
 	// shutdown calls Raft.Shutdown once and always returns that call's future. The future of a
 	// second Raft.Shutdown call would not wait for raft's goroutines.
@@ -119,7 +120,7 @@ func (s *Store) open() (err error) {
 	if err := s.dir.checkLogComplete(max(summary.Last, index)); err != nil {
 		return err
 	}
-	s.pacer = &snapshotPacer{raft: &s.raft, snapshots: s.snapshots, log: s.log, least: s.opts.SnapshotThreshold}
+	s.pacer = &snapshotPacer{node: &s.node, snapshots: s.snapshots, log: s.log, least: s.opts.SnapshotThreshold}
 	s.pacer.logged.Store(summary.BytesAfter(index))
 	s.appliedAtOpen.Store(max(index, readApplied(s.dir)))
 	s.logStore.applied = func() uint64 { return max(s.appliedAtOpen.Load(), s.Indexes().Applied) }
@@ -221,8 +222,8 @@ func (s *Store) start() error {
 		}
 		return fmt.Errorf("starting raft: %w", err)
 	}
-	n := &node{Raft: r, logs: logs, shutdown: sync.OnceValue(r.Shutdown)}
-	s.raft.Store(n)
+	n := &node{raft: r, logs: logs, shutdown: sync.OnceValue(r.Shutdown)}
+	s.node.Store(n)
 	logLeaders(s.log, r)
 	s.background.Go(func() { s.watchLeadership(r, notify) })
 	leasing, stop := context.WithCancel(context.Background())
@@ -290,7 +291,7 @@ func (s *Store) Leases() *Leases { return s.leases }
 func (s *Store) Identity() Identity { return s.identity }
 
 // Bootstrapped reports whether this node holds cluster state.
-func (s *Store) Bootstrapped() bool { return s.raft.Load() != nil }
+func (s *Store) Bootstrapped() bool { return s.node.Load() != nil }
 
 // Indexes are positions in raft's log; 0 precedes the first entry. They can be ahead of the state machine's own index,
 // because they count raft's internal entries and entries still being applied.
@@ -303,8 +304,8 @@ type Indexes struct {
 // Indexes returns the current log positions.
 func (s *Store) Indexes() Indexes {
 	i := Indexes{LastSnapshot: s.snapshots.last.Load()}
-	if r := s.raft.Load(); r != nil {
-		i.Commit, i.Applied = r.CommitIndex(), r.AppliedIndex()
+	if r := s.node.Load(); r != nil {
+		i.Commit, i.Applied = r.raft.CommitIndex(), r.raft.AppliedIndex()
 	}
 	return i
 }
@@ -338,7 +339,7 @@ func (s *Store) fail(err error) {
 		s.failure = err
 		close(s.failed)
 		s.fatal <- err
-		if r := s.raft.Load(); r != nil {
+		if r := s.node.Load(); r != nil {
 			// Shut down in a new goroutine, because our caller may be holding raft's locks.
 			go r.shutdown()
 		}
@@ -358,7 +359,7 @@ func (s *Store) close() error {
 	s.mu.Unlock()
 
 	var err error
-	if r := s.raft.Load(); r != nil {
+	if r := s.node.Load(); r != nil {
 		s.drain()
 		stopping := r.shutdown()
 		if s.port != nil {

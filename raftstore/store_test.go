@@ -201,7 +201,7 @@ func TestLoneVoterLeadsAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		waitReady(t, s)
-		conf := s.raft.Load().ReloadableConfig()
+		conf := s.node.Load().raft.ReloadableConfig()
 		if conf.HeartbeatTimeout != 500*time.Millisecond || conf.ElectionTimeout != 500*time.Millisecond {
 			t.Errorf("timings %v, %v differ from production", conf.HeartbeatTimeout, conf.ElectionTimeout)
 		}

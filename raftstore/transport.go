@@ -180,8 +180,8 @@ func (t *transport) followsSnapshot(a *raft.AppendEntriesRequest) bool {
 // If this node were the leader, a newer leader's heartbeat would raise its term while the main loop
 // might still be appending entries. Raft 1.7.3 would wrongly give those entries the new term.
 func (t *transport) isFollowerIn(term uint64) bool {
-	r := t.store.raft.Load()
-	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower
+	r := t.store.node.Load()
+	return r != nil && r.raft.CurrentTerm() == term && r.raft.State() == raft.Follower
 }
 
 // checkSender returns an error unless rpc names the given member as its sender. Raft identifies a
@@ -216,7 +216,7 @@ var errTermOver = errors.New("this node is no longer the leader")
 // the log between two reads, the request mixes two logs. The term rises before any overwrite, so a request that passes this
 // check after its reads comes from one log.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	r := t.store.raft.Load()
+	r := t.store.node.Load()
 	if r == nil {
 		return errTermOver
 	}
@@ -227,7 +227,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	}
 
 	full := t.resize(r, id, args)
-	if r.CurrentTerm() != args.Term {
+	if r.raft.CurrentTerm() != args.Term {
 		return errTermOver
 	}
 	began := time.Now()

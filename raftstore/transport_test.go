@@ -71,7 +71,7 @@ func TestADeposedLeaderWritesNothingInTheNewTerm(t *testing.T) {
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("node2"), Addr: []byte("node2")}, Term: old.Term() + 9,
 	}
 	must(t, c.stores[2].transport.(*transport).NetworkTransport.AppendEntries("node0", "node0", heartbeat, new(raft.AppendEntriesResponse)))
-	_ = old.raft.Load().Apply([]byte("late"), 0).Error()
+	_ = old.node.Load().raft.Apply([]byte("late"), 0).Error()
 	var last raft.Log
 	must(t, old.logStore.GetLog(old.LastIndex(), &last))
 	if last.Term == heartbeat.Term {
