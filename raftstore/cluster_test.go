@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -31,7 +30,7 @@ func newMemCluster(t *testing.T) *memCluster {
 			TrailingLogs:      1,
 
 			// An in-memory transport queues heartbeats behind appends, so a leader must outlast a slow disk sync.
-			electionTimeout: 3 * time.Second,
+			electionTimeout: stableElectionTimeout,
 		}, b)
 		if err != nil {
 			t.Fatal(err)
@@ -49,7 +48,7 @@ func newMemCluster(t *testing.T) *memCluster {
 		if err := startFollower(s); err != nil {
 			t.Fatal(err)
 		}
-		add := c.stores[0].raft.Load().AddVoter(raft.ServerID(s.identity.NodeID), inMemory(s).LocalAddr(), 0, 0)
+		add := c.stores[0].node.Load().raft.AddVoter(raft.ServerID(s.identity.NodeID), inMemory(s).LocalAddr(), 0, 0)
 		if err := add.Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +64,7 @@ func startFollower(s *Store) error {
 	if err != nil {
 		return err
 	}
-	s.raft.Store(&node{Raft: r, shutdown: func() raft.Future { return r.Shutdown() }})
+	s.node.Store(&node{raft: r, shutdown: func() raft.Future { return r.Shutdown() }})
 	s.background.Go(func() { s.watchLeadership(r, notify) })
 	return nil
 }

@@ -83,7 +83,7 @@ func TestTimeoutClosesIdlePeerConnections(t *testing.T) {
 
 	l.Silence()
 	wantErr(t, callWithin(t, c.stores[0], renewTimeout, "other"), context.DeadlineExceeded)
-	must(t, callWithin(t, c.stores[0], testTimeout, "other"))
+	must(t, callWithin(t, c.stores[0], beforeIdleTimeout, "other"))
 }
 
 // An RPC without any deadline stands for a snapshot transfer, whose deadline can be hours away.
@@ -143,7 +143,7 @@ func TestFollowerAbandonsASilentSnapshot(t *testing.T) {
 	request := &raft.InstallSnapshotRequest{
 		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
 		SnapshotVersion: raft.SnapshotVersionMax, Term: leader.Term(), LastLogIndex: 1000, LastLogTerm: leader.Term(), Size: 1 << 30,
-		Configuration: raft.EncodeConfiguration(leader.raft.Load().GetConfiguration().Configuration()),
+		Configuration: raft.EncodeConfiguration(leader.node.Load().raft.GetConfiguration().Configuration()),
 	}
 	rest, stalled := io.Pipe()
 	defer stalled.Close()
