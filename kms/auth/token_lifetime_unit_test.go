@@ -1,10 +1,16 @@
 package auth
 
 import (
+	"errors"
 	"math/rand/v2"
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
@@ -68,4 +74,50 @@ func TestRenewalsNeverExceedMaxTTL(t *testing.T) {
 			age += time.Duration(r.Int64N(int64(ttl))) // advance to a random time before the token expires
 		}
 	}
+}
+
+// In Vault's CVE-2021-32923, a lease renewed within a second of its max TTL never expired. No
+// renewal, however late, may extend a token beyond its max TTL.
+func TestLateRenewalRespectsMaxTTL(t *testing.T) {
+	t.Parallel()
+	const hour = 3600 // a token stores its durations in seconds
+	s := &Service{}
+	for _, c := range []struct {
+		name  string
+		token authstate.Token
+		limit time.Duration
+	}{
+		{"the longest lifetime", authstate.Token{TTL: int64(MaxTTL / time.Second)}, MaxTTL},
+		{"explicit max TTL", authstate.Token{TTL: hour, ExplicitMax: 2 * hour}, 2 * time.Hour},
+		{"period and explicit max TTL", authstate.Token{TTL: hour, Period: hour, ExplicitMax: 3 * hour}, 3 * time.Hour},
+	} {
+		record := &c.token
+		record.Renewable = true
+		record.Created = time.Now().UnixNano()
+		record.Expire = record.Created + record.TTL*int64(time.Second)
+		end := record.Created + int64(c.limit)
+		for _, before := range []time.Duration{time.Second + 1, time.Second, time.Second - 1, time.Millisecond, 1} {
+			call := &node.Call{View: &replica.View{State: stateAt(end - int64(before))}, Token: record}
+			cmd, err := s.renewal(t.Context(), call, record, 1000*time.Hour)
+			if err != nil {
+				t.Fatalf("%s, %s before: %v", c.name, before, err)
+			}
+			if got := cmd.(*authstate.RenewToken).Expire; got != end {
+				t.Errorf("%s, %s before its end: renewed to %d, want %d", c.name, before, got, end)
+			}
+		}
+		for _, after := range []time.Duration{0, 1, time.Second, 90 * day} {
+			call := &node.Call{View: &replica.View{State: stateAt(end + int64(after))}, Token: record}
+			if cmd, err := s.renewal(t.Context(), call, record, time.Hour); !errors.Is(err, errs.TokenNotRenewable) {
+				t.Errorf("%s, %s after its end: %+v, %v", c.name, after, cmd, err)
+			}
+		}
+	}
+}
+
+// stateAt returns an empty state with the given replicated time.
+func stateAt(now int64) *state.State {
+	s := state.New()
+	s.Time = now
+	return s
 }

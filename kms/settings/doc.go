@@ -47,7 +47,7 @@
 //
 // On a login role, the second word also makes a field a binding, which is a condition that a login must meet. Signet
 // warns when a binding is loosened, and may stop renewals when one is tightened. A field without that word gets
-// neither, so TestEveryRoleFieldIsABindingOrExempt in kms/auth fails until you have classified a new field.
+// neither, so TestEveryRoleFieldIsABindingOrExempt in kms/auth/authtest fails until you classify a new field.
 //
 // # Descriptions
 //

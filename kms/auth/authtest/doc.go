@@ -1,0 +1,4 @@
+// Package authtest tests package auth on a whole node from kmstest.
+//
+// These tests have a directory of their own to save compile time; see kms/DESIGN.md.
+package authtest
