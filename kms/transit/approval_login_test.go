@@ -5,7 +5,9 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -30,6 +32,27 @@ func TestApprovalLoginSettingsMatchTheHash(t *testing.T) {
 			if got := !maps.Equal(shown, l.describe()); got != want || settings.Field(i).IsZero() {
 				t.Errorf("%s is shown: %t, want %t", name, got, want)
 			}
+		}
+	}
+}
+
+func TestWhichTokensProveTheShares(t *testing.T) {
+	t.Parallel()
+	rule := &approval.KeyRule{Changed: 10}
+	for name, test := range map[string]struct {
+		path    string
+		created int64
+		age     time.Duration
+		want    bool
+	}{
+		"just generated":           {authstate.RootPath, 11, time.Hour, true},
+		"too old":                  {authstate.RootPath, 11, time.Hour + 1, false},
+		"as old as the rule":       {authstate.RootPath, 10, 0, false},
+		"created by another token": {"auth/token/create", 11, 0, false},
+	} {
+		token := &authstate.Token{Path: test.path, Created: test.created}
+		if got := provesShares(token, rule, test.created+int64(test.age)); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package transit_test
+package transittest
 
 import (
 	"testing"
@@ -18,9 +18,8 @@ func TestDeletedKeyReservationIsEvicted(t *testing.T) {
 	if _, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("hello")}}, false); err != nil {
 		t.Fatal(err)
 	}
-	id := transit.VersionID{Mount: n.MountUUID(), Name: "box", Number: 1}
-	if _, reserved := n.Transit.Budgets().Load(id); !reserved {
-		t.Fatal("no encryptions were reserved")
+	if got := n.Latest("box").Encryptions; got != firstBlock {
+		t.Fatalf("reserved %d encryptions, want %d", got, firstBlock)
 	}
 	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(true)}); err != nil {
 		t.Fatal(err)
@@ -28,14 +27,14 @@ func TestDeletedKeyReservationIsEvicted(t *testing.T) {
 	if err := n.Delete(ref, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, reserved := n.Transit.Budgets().Load(id); reserved {
-		t.Error("the deleted key's reservation was not evicted")
-	}
 	if _, err := n.Transit.UndeleteKey(t.Context(), n.RootCall("transit/keys/box/undelete"), ref); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("hello")}}, false); err != nil {
 		t.Fatal(err)
+	}
+	if got := n.Latest("box").Encryptions; got != 2*firstBlock {
+		t.Errorf("reserved %d encryptions, want %d: the deletion must evict the first block", got, 2*firstBlock)
 	}
 }
 

@@ -1,4 +1,4 @@
-package transit_test
+package transittest
 
 import (
 	"encoding/base64"
@@ -27,7 +27,7 @@ type backupSample struct {
 
 func backupSamples(t testing.TB, library string) (all []backupSample) {
 	t.Helper()
-	text, err := os.ReadFile("testdata/" + library + "_backups.json")
+	text, err := os.ReadFile("../testdata/" + library + "_backups.json")
 	if err == nil {
 		err = json.Unmarshal(text, &all)
 	}

@@ -1,11 +1,10 @@
-package transit_test
+package transittest
 
 import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/approval"
-	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -189,26 +187,5 @@ func TestWhatAKeyWithAnApprovalRuleDoes(t *testing.T) {
 		c := n.Call(test.token, "POST", "transit/keys/k/approvals/"+id+"/cancel")
 		_, err := n.Transit.Decide(t.Context(), c, ref, id, transit.Cancel, "")
 		wantError(t, "cancel by "+name, err, test.want)
-	}
-}
-
-func TestWhichTokensProveTheShares(t *testing.T) {
-	t.Parallel()
-	rule := &approval.KeyRule{Changed: 10}
-	for name, test := range map[string]struct {
-		path    string
-		created int64
-		age     time.Duration
-		want    bool
-	}{
-		"just generated":           {authstate.RootPath, 11, time.Hour, true},
-		"too old":                  {authstate.RootPath, 11, time.Hour + 1, false},
-		"as old as the rule":       {authstate.RootPath, 10, 0, false},
-		"created by another token": {"auth/token/create", 11, 0, false},
-	} {
-		token := &authstate.Token{Path: test.path, Created: test.created}
-		if got := transit.ProvesShares(token, rule, test.created+int64(test.age)); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
-		}
 	}
 }

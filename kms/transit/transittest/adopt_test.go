@@ -1,4 +1,4 @@
-package transit_test
+package transittest
 
 import (
 	"strings"

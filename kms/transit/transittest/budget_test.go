@@ -1,4 +1,4 @@
-package transit_test
+package transittest
 
 import (
 	"errors"
@@ -13,6 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
+// firstBlock is the number of encryptions that a node reserves when it has no reservation for a version.
+const firstBlock = 4096
+
 func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -25,15 +28,15 @@ func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 		t.Fatal(err)
 	}
 	reserved := func() uint64 { return n.Core.Replica.View().Version(n.MountUUID(), "box", 1).Encryptions }
-	if reserved() != transit.FirstBlock {
-		t.Fatalf("reserved %d, want %d", reserved(), transit.FirstBlock)
+	if reserved() != firstBlock {
+		t.Fatalf("reserved %d, want %d", reserved(), firstBlock)
 	}
 	n.Restart() // the node forgets the rest of its reserved block, so the next encryption must reserve another
 	if err := encrypt(); err != nil {
 		t.Fatal(err)
 	}
-	if reserved() != 2*transit.FirstBlock {
-		t.Fatalf("reserved %d after a restart, want %d", reserved(), 2*transit.FirstBlock)
+	if reserved() != 2*firstBlock {
+		t.Fatalf("reserved %d after a restart, want %d", reserved(), 2*firstBlock)
 	}
 	// fill reserves encryptions of version 1 until only left remain below MaxEncryptions. The key
 	// rotates at half that limit, and the version stops encrypting at the limit.
@@ -42,7 +45,7 @@ func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &keystate.ReserveEncryptions{Mount: n.MountUUID(), Name: "box", Number: 1, Count: count}); err != nil {
 			t.Fatal(err)
 		}
-		n.Transit.Budgets().Clear()
+		n.Transit.Evict(n.MountUUID(), "box")
 	}
 	fill(keystate.MaxEncryptions - keystate.RotateEncryptions)
 	if err := encrypt(); err != nil {
@@ -55,7 +58,7 @@ func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 	if latest() != 2 {
 		t.Fatal("the key did not rotate automatically")
 	}
-	fill(transit.FirstBlock - 1)
+	fill(firstBlock - 1)
 	_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("x"), Version: 1}}, false)
 	if !errors.Is(err, errs.EncryptionsSpent) {
 		t.Fatalf("encrypting with an exhausted version: %v", err)

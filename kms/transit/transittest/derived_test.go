@@ -1,4 +1,4 @@
-package transit_test
+package transittest
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ func TestOnlyRandomNoncesAreCounted(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	for ref, want := range map[transit.KeyRef]uint64{
-		createDerived(t, n, "derived", false): transit.FirstBlock, createDerived(t, n, "convergent", true): 0, n.Key("rsa", "rsa-2048"): 0,
+		createDerived(t, n, "derived", false): firstBlock, createDerived(t, n, "convergent", true): 0, n.Key("rsa", "rsa-2048"): 0,
 	} {
 		_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/"+ref.Name), ref, []transit.Item{{Input: kmstest.Field("x"), Context: kmstest.Field("a")}}, false)
 		if got := n.Latest(ref.Name).Encryptions; err != nil || got != want {
