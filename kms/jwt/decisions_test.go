@@ -53,7 +53,7 @@ func TestWhichVersionsVerify(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			v := &keystate.KeyVersion{KID: "k", State: tc.state}
 			i := &IssuerView{Issuer: &issuerstate.Issuer{Alg: "ES256"}}
-			i.SetOnlyVersion(v)
+			i.byKID = map[string]*keystate.KeyVersion{v.KID: v}
 			if tc.imported {
 				i.imported = append(i.imported, v)
 			}

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // Introspection drops a token's own active and token_type claims, even with escaped names.
@@ -25,6 +27,28 @@ func TestIntrospectionDropsReservedClaims(t *testing.T) {
 		}
 		if got := string(introspection(parsed)); got != want {
 			t.Errorf("%s: %s", claims, got)
+		}
+	}
+}
+
+func TestMayIntrospect(t *testing.T) {
+	t.Parallel()
+	view, apply := issuerState(t, 300)
+	for name, tc := range map[string]struct {
+		metadata map[string]string
+		want     bool
+	}{
+		"unrestricted": {nil, true},
+		"listed":       {map[string]string{AudienceMetadata: "x orders"}, true},
+		"not-listed":   {map[string]string{AudienceMetadata: "x order"}, false},
+		"empty-list":   {map[string]string{AudienceMetadata: " "}, false},
+	} {
+		apply(&authstate.PutApplication{Application: authstate.Application{Name: name, Metadata: tc.metadata}})
+		c := &node.Call{View: view}
+		c.Caller.Application = name
+
+		if got := mayIntrospect(c, &jose.Claims{Audience: []string{"orders"}}); got != tc.want {
+			t.Errorf("%s: mayIntrospect = %t, want %t", name, got, tc.want)
 		}
 	}
 }

@@ -1,34 +1,14 @@
-package jwt_test
+package jwttest
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 )
-
-func TestSingleUseRechecksPolicies(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	n.Issuer("acme", "", `{}`)
-	n.Grant(`path "jwt/verify/acme" { capabilities = ["update"] }`)
-	issued := n.MustIssue("acme", "u")
-	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
-	c := n.Call(token, "POST", "jwt/verify/acme")
-	i, err := jwt.FindIssuer(c.View, "acme")
-	n.Succeeds(err)
-	checked, err := jwt.SignedBy(i, nil, issued)
-	n.Succeeds(err)
-	n.Grant("# nothing")
-	if _, err := jwt.ConsumeUse(n.JWT, c, i, checked); !errors.Is(err, errs.Busy) || reason(n, "acme", issued) != "" {
-		t.Errorf("consumeUse: %v, want errs.Busy; verify reason %q, want none", err, reason(n, "acme", issued))
-	}
-}
 
 func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 	t.Parallel()

@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"maps"
@@ -73,27 +73,5 @@ func TestCheckClaims(t *testing.T) {
 	n.Succeeds(err)
 	if got := reason(n, "acme", token); got != string(jose.ReasonKeyCompromised) {
 		t.Errorf("compromised key: reason = %q, want key_compromised", got)
-	}
-}
-
-func TestMayIntrospect(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	for name, tc := range map[string]struct {
-		metadata map[string]string
-		want     bool
-	}{
-		"unrestricted": {nil, true},
-		"listed":       {map[string]string{jwt.AudienceMetadata: "x orders"}, true},
-		"not-listed":   {map[string]string{jwt.AudienceMetadata: "x order"}, false},
-		"empty-list":   {map[string]string{jwt.AudienceMetadata: " "}, false},
-	} {
-		n.Application(name, wire.ApplicationRequest{Metadata: tc.metadata})
-		c := n.RootCall("jwt/introspect/acme")
-		c.Caller.Application = name
-
-		if got := jwt.MayIntrospect(c, &jose.Claims{Audience: []string{"orders"}}); got != tc.want {
-			t.Errorf("%s: mayIntrospect = %t, want %t", name, got, tc.want)
-		}
 	}
 }

@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"bytes"
@@ -91,7 +91,7 @@ func TestExplainListsEveryFailure(t *testing.T) {
 	n.Application("shop", wire.ApplicationRequest{})
 	n.Block("shop", true)
 	sign := func(claims string, args ...any) string {
-		token, err := n.JWT.SignPayload(n.RootCall("jwt/sign/acme/access"), fmt.Appendf(nil, claims, args...))
+		token, err := signPayload(n, fmt.Appendf(nil, claims, args...))
 		n.Succeeds(err)
 		return token
 	}
@@ -164,7 +164,7 @@ func TestExplainIsNoDecryptionOracle(t *testing.T) {
 	n.Issuer("other", "", `{}`)
 	kid, signed := n.Latest("rsa").KID, n.MustIssue("acme", "user:1")
 	in := func(content string) string { return encrypted(n, kid, "JWT", content, nil) }
-	withoutExp, err := n.JWT.SignPayload(n.RootCall("jwt/sign/acme/access"), []byte(`{}`))
+	withoutExp, err := signPayload(n, []byte(`{}`))
 	n.Succeeds(err)
 	for want, tokens := range map[string][]string{
 		"signature:bad_signature": {in(withZeroSignature(signed)), segment(in(signed), 1, "AAAA"), segment(in(signed), 3, "AAAA")},

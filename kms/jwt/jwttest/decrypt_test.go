@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"bytes"
@@ -252,14 +252,7 @@ func segment(token string, at int, by string) string {
 }
 
 // signerOf returns the kid of an issuer's signing version.
-func signerOf(n *kmstest.Node, issuer string) string {
-	n.T.Helper()
-	i, err := jwt.FindIssuer(n.RootCall("x").View, issuer)
-	if err != nil {
-		n.T.Fatal(err)
-	}
-	return i.Signer().KID
-}
+func signerOf(n *kmstest.Node, issuer string) string { return signingVersion(n, issuer).KID }
 
 // Decrypt applies all of Verify's checks to the inner token, and reports the same reasons.
 func TestTheInnerTokenIsVerified(t *testing.T) {

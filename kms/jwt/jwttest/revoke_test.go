@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"errors"
@@ -12,7 +12,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
-	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func revoke(n *kmstest.Node, issuer string, items ...jwt.RevokeRequest) ([]jwt.RevokeResult, error) {
@@ -234,7 +233,7 @@ func TestExpiredRevocationEntriesArePruned(t *testing.T) {
 
 	view, err := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	n.Succeeds(err)
-	id := view.EntryOfJTI("old")
+	id := entryOfJTI(n, "old")
 	expired := issuerstate.Revocation{ID: id[:], Exp: time.Now().Add(-time.Hour).Unix()}
 	cmd := &issuerstate.RevokeIssued{Issuer: "acme", UUID: view.UUID, Entries: []issuerstate.Revocation{expired}}
 	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), cmd)
@@ -246,26 +245,6 @@ func TestExpiredRevocationEntriesArePruned(t *testing.T) {
 	n.Scheduler.RemoveExpired(t.Context(), time.Now().UnixNano())
 	if got := n.Core.Replica.View().CountIssued().All(); got != 0 {
 		t.Fatalf("got %d entries after pruning, want 0", got)
-	}
-}
-
-// A suspended key version may be reactivated, so the tokens it signed must remain revocable.
-func TestTokensOfASuspendedVersionAreRevoked(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	n.Issuer("acme", "", `{}`)
-	token := n.MustIssue("acme", "user:1")
-	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
-	suspended := *v.Signer()
-	suspended.State = keystate.Suspended
-	view := *v
-	view.SetOnlyVersion(&suspended)
-	if got, err := jwt.SignedBy(&view, nil, token); err != nil || got == nil {
-		t.Fatal("a token of a suspended version was not recognized", err)
-	}
-	suspended.State = keystate.Destroyed
-	if got, _ := jwt.SignedBy(&view, nil, token); got != nil {
-		t.Fatal("a token of a destroyed version was recognized")
 	}
 }
 

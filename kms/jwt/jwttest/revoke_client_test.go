@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"encoding/json"
@@ -30,8 +30,7 @@ func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	token := n.MustIssue("acme", "user:1")
-	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
-	kid := v.Signer().KID
+	kid := signerOf(n, "acme")
 	set := func(s keystate.VersionState) {
 		t.Helper()
 		if _, err := n.JWT.SetIssuerState(t.Context(), n.RootCall("jwt/issuers/acme/state"), "acme", wire.VersionStateRequest{KID: wire.StringOf(kid), State: wire.StringOf(string(s))}); err != nil {
@@ -99,7 +98,7 @@ func signedClaims(n *kmstest.Node, claims map[string]any) string {
 	if err != nil {
 		n.T.Fatal(err)
 	}
-	token, err := n.JWT.SignPayload(n.RootCall("jwt/sign/acme/access"), payload)
+	token, err := signPayload(n, payload)
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -121,8 +120,7 @@ func TestClientRevokesLocallyExpiredToken(t *testing.T) {
 	if err := n.JWT.RevokeByClient(t.Context(), c, "acme", jwt.Form{Token: token}); err != nil {
 		t.Fatal(err)
 	}
-	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
-	if revoked, _ := n.Core.Replica.View().Issued(v.EntryOfJTI("old")); !revoked {
+	if revoked, _ := n.Core.Replica.View().Issued(entryOfJTI(n, "old")); !revoked {
 		t.Fatal("the revocation of a token that other nodes may accept succeeded but was not stored")
 	}
 }
@@ -204,11 +202,7 @@ func TestClientExtendsAShortRevocationWhileTimeIsAhead(t *testing.T) {
 	}
 
 	view := n.Core.Replica.View()
-	issuer, err := jwt.FindIssuer(view, "acme")
-	if err != nil {
-		t.Fatal(err)
-	}
-	keptUntil := time.Unix(0, view.KeptUntil(issuer.EntryOfJTI(claims.JTI))-view.Ahead)
+	keptUntil := time.Unix(0, view.KeptUntil(entryOfJTI(n, claims.JTI))-view.Ahead)
 	if expiry := time.Unix(claims.Expires.Unix(), 0); keptUntil.Before(expiry) {
 		t.Errorf("the revocation is kept until %v, but the token is valid until %v", keptUntil, expiry)
 	}

@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"errors"
@@ -89,13 +89,11 @@ func TestFailureAfterASingleUseIsAnUnknownOutcome(t *testing.T) {
 			n := kmstest.NewNode(t)
 			n.Issuer("acme", "", `{}`)
 			c := n.RootCall("jwt/verify/acme")
-			issuer, err := jwt.FindIssuer(c.View, "acme")
-			n.Succeeds(err)
-			token, err := jwt.SignedBy(issuer, nil, n.MustIssue("acme", "ann"))
-			n.Succeeds(err)
+			tokens := []string{n.MustIssue("acme", "ann")}
 
-			err = n.Core.Read(c, node.Operation{Name: "jwt/verify", Need: policy.Update}, func(*gate.Admission) error {
-				_, err := jwt.ConsumeUse(n.JWT, c, issuer, token)
+			// The outer Read finishes the call after the failure.
+			err := n.Core.Read(c, node.Operation{Name: "jwt/verify", Need: policy.Update}, func(*gate.Admission) error {
+				_, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{SingleUse: true}, tokens, false)
 				n.Succeeds(err)
 				fail(n)
 				return nil

@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -67,11 +68,7 @@ func TestTokensOfEveryAlgorithm(t *testing.T) {
 		if v := verdict(n, name, token, jwt.VerifyOptions{Profile: "access", Audience: "api://orders"}); !v.Active || v.Reason != "" {
 			t.Errorf("%s: %+v", alg, v)
 		}
-		view, err := jwt.FindIssuer(n.RootCall("x").View, name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if sig := strings.Split(token, ".")[2]; len(sig) != base64.RawURLEncoding.EncodedLen(keyring.SignatureSize(view.Signer().Type, alg)) {
+		if sig := strings.Split(token, ".")[2]; len(sig) != base64.RawURLEncoding.EncodedLen(keyring.SignatureSize(signingVersion(n, name).Type, alg)) {
 			t.Errorf("%s: a signature of %d characters", alg, len(sig))
 		}
 		altered := []byte(token)
@@ -170,11 +167,28 @@ func TestVersionStatesOfTokens(t *testing.T) {
 func callWith(n *kmstest.Node, issuer, path string, s keystate.VersionState) *node.Call {
 	n.T.Helper()
 	c := n.RootCall(path)
-	i, err := jwt.FindIssuer(c.View, issuer)
-	if err != nil {
-		n.T.Fatal(err)
+	mount := c.View.Issuer(issuer).Mount
+
+	// No command leads to every state. This one makes a copy of the version that the node doesn't share.
+	suspend := &state.SetVersionState{Mount: mount, Name: issuer, Issuer: issuer, Number: 1, State: keystate.Suspended}
+	private, _, err := state.Apply(c.View.State, c.View.Index+1, &state.Numbered{
+		Epoch:    c.View.Epoch,
+		Seq:      c.View.Seq + 1,
+		At:       c.View.Time,
+		Proposal: random.ProposalID(),
+		Command:  suspend,
+	})
+	n.Succeeds(err)
+	v := private.Version(mount, issuer, 1)
+	v.State = s
+	if s == keystate.Destroyed {
+		v.Sealed = nil
 	}
-	jwt.OverrideFirstVersion(c, i, s)
+
+	seen := *c.View.State
+	seen.VersionTree = private.VersionTree
+	c.View = c.View.WithState(&seen)
+	c.View.IssuerCache = nil
 	return c
 }
 

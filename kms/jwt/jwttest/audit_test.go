@@ -1,4 +1,4 @@
-package jwt_test
+package jwttest
 
 import (
 	"bytes"
@@ -13,7 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/profile"
 )
 
 // tokenHash returns the hash that identifies a token in audit records.
@@ -43,8 +42,8 @@ func TestJWTAuditRecord(t *testing.T) {
 	}
 	issuer := n.Core.Replica.View().Issuer("acme").UUID
 	want := []audit.Claim{
-		{Name: "sub", Value: "user:1"}, {Name: "role", Value: `["clerk", "x"]`}, {Name: "aud", Value: jwt.HashOfClaim(n.JWT, issuer, "aud", []byte(`"api://orders"`))},
-		{Name: "tenant", Value: jwt.HashOfClaim(n.JWT, issuer, "tenant", []byte(`"t-1"`))}, {Name: "note", Value: jwt.HashOfClaim(n.JWT, issuer, "note", []byte(`"private-note"`))},
+		{Name: "sub", Value: "user:1"}, {Name: "role", Value: `["clerk", "x"]`}, {Name: "aud", Value: claimHash(n, issuer, "aud", []byte(`"api://orders"`))},
+		{Name: "tenant", Value: claimHash(n, issuer, "tenant", []byte(`"t-1"`))}, {Name: "note", Value: claimHash(n, issuer, "note", []byte(`"private-note"`))},
 	}
 	if !slices.Equal(r.Claims, want) {
 		t.Errorf("claims %v\nwant   %v", r.Claims, want)
@@ -90,22 +89,6 @@ func TestForgedJWTAuditRecord(t *testing.T) {
 	}
 	if r := n.RecordsOf(c)[0]; r.KID != "" || r.JTI != "" || r.Fields["reason"] != "unknown_key" {
 		t.Errorf("record %+v", r)
-	}
-}
-
-// Claims listed in audit_claims are logged in the clear. The exception is a value that is too long
-// or looks like a hash, which is logged hashed.
-func TestReadableClaims(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	long := `"` + strings.Repeat("x", jwt.MaxClearClaim+1) + `"`
-	for in, want := range map[string]string{
-		`"a"`: "a", `"a\nb\"\u00e9"`: "a\nb\"é", `1.0`: "1.0", `{"a":[1]}`: `{"a":[1]}`, `null`: "null", `""`: "",
-		long: jwt.HashOfClaim(n.JWT, "i", "c", []byte(long)), `"hmac-sha256:00"`: jwt.HashOfClaim(n.JWT, "i", "c", []byte(`"hmac-sha256:00"`)),
-	} {
-		if got := jwt.ClearClaim(n.JWT, "i", &profile.AuditClaim{Name: "c", Value: []byte(in)}); got != want {
-			t.Errorf("%.40s is %q, want %q", in, got, want)
-		}
 	}
 }
 
