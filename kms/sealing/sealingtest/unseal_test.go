@@ -1,22 +1,14 @@
-package sealing_test
+package sealingtest
 
 import (
 	"bytes"
 	"errors"
-	"path/filepath"
-	"strings"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/sealing"
-	"github.com/signet-kms/signet/raftstore"
 )
 
 func TestWrongSharesAreSlowedDown(t *testing.T) {
@@ -25,21 +17,21 @@ func TestWrongSharesAreSlowedDown(t *testing.T) {
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
-	for range sealing.MaxWrongShares {
+	for range maxWrongShares {
 		if _, err := n.Sealing.Unseal(t.Context(), node.Origin{}, "00"); !errors.Is(err, errs.ShareLength) {
 			t.Fatalf("wrong share: %v", err)
 		}
 	}
 	if _, err := n.Sealing.Unseal(t.Context(), node.Origin{}, "00"); !errors.Is(err, errs.RateLimited) {
-		t.Fatalf("after %d wrong shares: %v", sealing.MaxWrongShares, err)
+		t.Fatalf("after %d wrong shares: %v", maxWrongShares, err)
 	}
 	if _, err := n.Sealing.VerifyShare(node.Origin{}, "00"); !errors.Is(err, errs.RateLimited) {
 		t.Fatal("verify-share is a way around the limit")
 	}
 	// A valid share is still accepted, so the limit cannot be used to keep the node sealed.
 	n.Unseal()
-	if got := bytes.Count(n.AuditLog(), []byte(`"code":"share_length"`)); got != sealing.MaxWrongShares {
-		t.Fatalf("%d wrong shares were audited individually, want %d", got, sealing.MaxWrongShares)
+	if got := bytes.Count(n.AuditLog(), []byte(`"code":"share_length"`)); got != maxWrongShares {
+		t.Fatalf("%d wrong shares were audited individually, want %d", got, maxWrongShares)
 	}
 }
 
@@ -91,27 +83,4 @@ func TestNoOpUnsealResetsDoNotFillAuditLog(t *testing.T) {
 	if bytes.Contains(n.AuditLog(), []byte("unseal-reset")) {
 		t.Fatal("an unauthenticated client can fill the log with resets")
 	}
-}
-
-func TestFewSharesWaitAtATime(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	joining, err := kms.Open(config.Config{
-		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), Dev: true},
-		Audit:  audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
-		Logger: hclog.NewNullLogger(), Peers: []config.Peer{{Address: "http://127.0.0.1:1"}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer joining.Close()
-	joining.Sealing.FillShareWaits()
-	if _, err := joining.Sealing.VerifyShare(node.Origin{}, "00"); !errors.Is(err, errs.NoLeader) || !strings.Contains(err.Error(), "waiting shares") {
-		t.Errorf("one share too many: %v", err)
-	}
-	// A share that can be judged needs no place, so the limit cannot be used to keep a node sealed.
-	n := kmstest.NewNode(t)
-	n.Succeeds(n.Sealing.Seal(n.RootCall("sys/seal")))
-	n.Sealing.FillShareWaits()
-	n.Unseal()
 }

@@ -1,4 +1,4 @@
-package sealing_test
+package sealingtest
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -217,7 +216,7 @@ func TestRotationRefusals(t *testing.T) {
 	}
 	for _, bad := range []wire.RotationRequest{
 		{MaxOperations: wire.IntOf(0)}, {MaxOperations: wire.IntOf(999)}, {MaxOperations: wire.IntOf(-1)},
-		{Interval: wire.DurationOf(time.Nanosecond)}, {Interval: wire.DurationOf(24*time.Hour - 1)}, {Interval: wire.DurationOf(-time.Hour)}, {Interval: wire.DurationOf(sealing.MaxRotationInterval + 1)},
+		{Interval: wire.DurationOf(time.Nanosecond)}, {Interval: wire.DurationOf(24*time.Hour - 1)}, {Interval: wire.DurationOf(-time.Hour)}, {Interval: wire.DurationOf(maxRotationInterval + 1)},
 	} {
 		if err := n.Sealing.ConfigRotation(t.Context(), n.RootCall("sys/rotate/config"), bad); !errors.Is(err, errs.BadRequest) {
 			t.Errorf("%+v: %v", bad, err)
