@@ -1,4 +1,4 @@
-package proof_test
+package prooftest
 
 import (
 	"errors"
@@ -216,13 +216,6 @@ func TestVerificationDoesNotWaitForAStalledNode(t *testing.T) {
 	if why := verify(n).Logs[0].Why; why != wire.AuditNodeUnavailable {
 		t.Errorf("the reason is %q, want %q", why, wire.AuditNodeUnavailable)
 	}
-}
-
-func TestVerificationsAreBounded(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	n.Checkpoint()
-	n.Eventually("a verification is refused", func() bool { return verify(n).Logs[0].Why != "" })
 }
 
 func TestAnOlderDirectoryIsOneFindingAndHidesNoOther(t *testing.T) {

@@ -1,0 +1,4 @@
+// Package prooftest tests package proof on a whole node from kmstest.
+//
+// These tests have a directory of their own to save compile time; see kms/DESIGN.md.
+package prooftest
