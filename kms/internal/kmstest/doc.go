@@ -2,8 +2,8 @@
 // packages under kms.
 //
 // It mocks nothing and does not use HTTP; for tests of the API, see test/e2e. Because kmstest
-// imports the packages under test, a test that uses it must be in an external test package, such as
-// transit_test.
+// imports the packages under test, a test that uses it must be outside its package, such as in
+// transit/transittest; see kms/DESIGN.md.
 //
 // Nodes share no state, so tests can run in parallel. Helpers use the root token unless documented
 // otherwise. A helper that does not return an error fails the test instead.

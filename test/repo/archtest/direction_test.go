@@ -3,7 +3,6 @@ package archtest
 import (
 	"fmt"
 	"go/parser"
-	"go/token"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -65,7 +64,7 @@ func wrongWayImports(t *testing.T, root fs.FS) (problems []string) {
 			return nil
 		}
 
-		for _, target := range ownImports(t, root, name) {
+		for _, target := range parse(t, root, name, parser.ImportsOnly).imports {
 			for _, rule := range oneWay {
 				applies := rule.from == "" || match(rule.from, name) > 0
 				if applies && match(rule.to, target) > 0 {
@@ -79,20 +78,6 @@ func wrongWayImports(t *testing.T, root fs.FS) (problems []string) {
 		t.Fatal(err)
 	}
 	return problems
-}
-
-// ownImports returns the packages of this repository that a file imports.
-func ownImports(t *testing.T, root fs.FS, name string) []string {
-	t.Helper()
-	source, err := fs.ReadFile(root, name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	syntax, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ImportsOnly)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return summarize(name, syntax).imports
 }
 
 // In a service that uses the SDK, go mod tidy also downloads whatever the SDK's own tests import.

@@ -24,6 +24,17 @@ type file struct {
 // load parses the module's Go files, skipping test files and nested modules.
 func load(t *testing.T, root fs.FS) (files []file) {
 	t.Helper()
+	for _, name := range goFiles(t, root) {
+		if !strings.HasSuffix(name, "_test.go") {
+			files = append(files, parse(t, root, name, parser.SkipObjectResolution))
+		}
+	}
+	return files
+}
+
+// goFiles lists the module's Go files, including tests, but skipping nested modules.
+func goFiles(t *testing.T, root fs.FS) (names []string) {
+	t.Helper()
 	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -33,23 +44,28 @@ func load(t *testing.T, root fs.FS) (files []file) {
 				return fs.SkipDir
 			}
 		}
-		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-			return nil
+		if strings.HasSuffix(name, ".go") {
+			names = append(names, name)
 		}
-		source, err := fs.ReadFile(root, name)
-		if err != nil {
-			return err
-		}
-		syntax, err := parser.ParseFile(token.NewFileSet(), name, source, parser.SkipObjectResolution)
-		if err == nil {
-			files = append(files, summarize(name, syntax))
-		}
-		return err
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return files
+	return names
+}
+
+func parse(t *testing.T, root fs.FS, name string, mode parser.Mode) file {
+	t.Helper()
+	source, err := fs.ReadFile(root, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	syntax, err := parser.ParseFile(token.NewFileSet(), name, source, mode)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return summarize(name, syntax)
 }
 
 // packageName finds a package's name in its import path, such as "hclog" in ".../go-hclog/v2".
