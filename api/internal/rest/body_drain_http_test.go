@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // These limits are promised to clients, so the tests state them independently of the server.
@@ -29,13 +30,10 @@ const (
 )
 
 // listen starts a server on a loopback port and returns it with a dial function.
-func listen(t *testing.T, change func(*http.Server)) (*resttest.Client, func() *net.TCPConn) {
+func listen(t *testing.T) (*resttest.Client, func() *net.TCPConn) {
 	t.Helper()
 	root := resttest.Start(t)
 	web := root.Server.HTTPServer()
-	if change != nil {
-		change(web)
-	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +46,7 @@ func listen(t *testing.T, change func(*http.Server)) (*resttest.Client, func() *
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = conn.Close() })
-		if err := conn.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
+		if err := conn.SetDeadline(time.Now().Add(poll.Timeout)); err != nil {
 			t.Fatal(err)
 		}
 		return conn.(*net.TCPConn)
@@ -92,17 +90,18 @@ func wantResponse(t *testing.T, r io.Reader, status int) {
 // A route that reads no body must respond even if a declared body never arrives.
 func TestBodylessRouteDoesNotWaitForBody(t *testing.T) {
 	t.Parallel()
-	_, dial := listen(t, func(web *http.Server) { web.ReadTimeout = time.Second })
-	conn := dial()
-	send(t, conn, requestHead("DELETE", "/v1/sys/policies/acl/none", "Content-Length: 2"))
-	wantResponse(t, conn, http.StatusNoContent)
+	onSimulatedClock(t, func(t *testing.T) {
+		conn := connectInMemory(t, resttest.Start(t).Server.HTTPServer())
+		send(t, conn, requestHead("DELETE", "/v1/sys/policies/acl/none", "Content-Length: 2"))
+		wantResponse(t, conn, http.StatusNoContent)
+	})
 }
 
 // The server sends 100 Continue and then refuses the request in the middle of the upload. A client
 // that keeps sending must still be able to read the error afterwards.
 func TestARefusalInTheMiddleOfABody(t *testing.T) {
 	t.Parallel()
-	_, dial := listen(t, nil)
+	_, dial := listen(t)
 	conn := dial()
 	r := bufio.NewReader(conn)
 	send(t, conn,
@@ -153,35 +152,40 @@ func TestHTTP2ErrorIsFlushedBeforeStreamReset(t *testing.T) {
 // timeout for the first request's body.
 func TestIdleTimeDoesNotShortenFirstBodyTimeout(t *testing.T) {
 	t.Parallel()
-	_, dial := listen(t, func(web *http.Server) {
-		web.ReadHeaderTimeout /= 10
-		web.ReadTimeout /= 10
-	})
+	onSimulatedClock(t, func(t *testing.T) {
+		conn := connectInMemory(t, resttest.Start(t).Server.HTTPServer())
+		body := `{"policy":"path \"late\" { capabilities = [\"read\"] }"}`
 
-	conn, body := dial(), `{"policy":"path \"late\" { capabilities = [\"read\"] }"}`
-	time.Sleep(headerTime / 20)
-	send(t, conn, requestHead("POST", "/v1/sys/policies/acl/late", contentLength(body)), body[:5])
-	time.Sleep(smallBodyTime / 10 * 3 / 4)
-	send(t, conn, body[5:])
-	wantResponse(t, conn, http.StatusNoContent)
+		time.Sleep(headerTime - time.Millisecond)
+		send(t, conn, requestHead("POST", "/v1/sys/policies/acl/late", contentLength(body)), body[:5])
+		time.Sleep(smallBodyTime - time.Millisecond)
+		send(t, conn, body[5:])
+		wantResponse(t, conn, http.StatusNoContent)
+	})
 }
 
 // Time spent uploading a large body does not count against the write timeout.
 func TestSlowUploadDoesNotConsumeWriteTimeout(t *testing.T) {
 	t.Parallel()
-	root, dial := listen(t, func(web *http.Server) { web.WriteTimeout = 200 * time.Millisecond })
-	root.Post("transit/keys/web", `{"type":"ed25519"}`)
-	conn, body := dial(), `{"input":"`+strings.Repeat("QUFB", smallBody/3)+`"}`
-	send(t, conn, requestHead("POST", "/v1/transit/sign/web", contentLength(body)), body[:smallBody])
-	time.Sleep(300 * time.Millisecond)
-	send(t, conn, body[smallBody:])
-	wantResponse(t, conn, http.StatusOK)
+	onSimulatedClock(t, func(t *testing.T) {
+		root := resttest.Start(t)
+		root.Post("transit/keys/web", `{"type":"ed25519"}`)
+		web := root.Server.HTTPServer()
+		web.WriteTimeout = 200 * time.Millisecond
+
+		conn := connectInMemory(t, web)
+		body := `{"input":"` + strings.Repeat("QUFB", smallBody/3) + `"}`
+		send(t, conn, requestHead("POST", "/v1/transit/sign/web", contentLength(body)), body[:smallBody])
+		time.Sleep(300 * time.Millisecond)
+		send(t, conn, body[smallBody:])
+		wantResponse(t, conn, http.StatusOK)
+	})
 }
 
 // A caller with no capability on the path is refused without a 100 Continue.
 func TestNoBodyIsReadWithoutACapability(t *testing.T) {
 	t.Parallel()
-	root, dial := listen(t, nil)
+	root, dial := listen(t)
 	limited := root.CreateToken(`{"policies":["default"]}`)
 	head := requestHead("POST", "/v1/transit/sign/web", "Content-Length: 2000000", "Expect: 100-continue")
 
@@ -196,16 +200,15 @@ func TestNoBodyIsReadWithoutACapability(t *testing.T) {
 // time that large bodies get.
 func TestASmallBodyThatStalls(t *testing.T) {
 	t.Parallel()
-	_, dial := listen(t, func(web *http.Server) {
-		if web.ReadTimeout == 0 || web.ReadTimeout > headerTime+smallBodyTime {
-			t.Errorf("the read timeout is %v, want a limit of at most %v", web.ReadTimeout, headerTime+smallBodyTime)
+	onSimulatedClock(t, func(t *testing.T) {
+		conn := connectInMemory(t, resttest.Start(t).Server.HTTPServer())
+		began := time.Now()
+		send(t, conn, requestHead("POST", "/v1/transit/sign/web", fmt.Sprint("Content-Length: ", smallBody))+"{")
+		wantResponse(t, conn, http.StatusBadRequest)
+		if took := time.Since(began); took > headerTime+smallBodyTime+time.Second {
+			t.Errorf("the response took %v, want about %v", took, headerTime+smallBodyTime)
 		}
-		web.ReadTimeout = 200 * time.Millisecond
 	})
-
-	conn := dial()
-	send(t, conn, requestHead("POST", "/v1/transit/sign/web", fmt.Sprint("Content-Length: ", smallBody))+"{")
-	wantResponse(t, conn, http.StatusBadRequest)
 }
 
 // stalledWriter simulates a client that reads slowly. It runs a callback before each write.

@@ -159,7 +159,7 @@ type keepAliveConn struct {
 
 func newKeepAliveConn(t *testing.T) *keepAliveConn {
 	t.Helper()
-	root, dial := listen(t, nil)
+	root, dial := listen(t)
 	conn := dial()
 	return &keepAliveConn{t, root, conn, bufio.NewReader(conn)}
 }
