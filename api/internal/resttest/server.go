@@ -3,6 +3,7 @@ package resttest
 import (
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -48,6 +49,8 @@ func StartUninitialized(t testing.TB, options ...func(*kms.Config)) *Client {
 		Logger:  hclog.NewNullLogger(),
 		Version: "0.0.0-test",
 		Dev:     true,
+
+		OutboundTimeout: time.Minute, // a busy machine must not end a request that a test holds open
 	}
 	for _, option := range options {
 		option(&cfg)
