@@ -97,10 +97,14 @@ func TestMembershipChangeRechecksPolicy(t *testing.T) {
 func TestAnExpiredTokenChangesNoMember(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
+	n.StopBackgroundWork()
 	token, info := n.Token(auth.TokenRequest{Policies: []string{"root"}, TTL: time.Second})
 	hash := credential.TokenHash(token)
 	change := &members.MemberChange{Kind: members.MemberPromote, NodeID: n.Core.Store.Identity().NodeID, Proposal: random.ProposalID(), Caller: hash[:]}
 	time.Sleep(time.Until(info.Expires))
+	if n.Core.Replica.View().Token(hash[:]) == nil {
+		t.Fatal("the expired token is no longer in the state")
+	}
 	if err := members.TransferForCaller(n.Members, t.Context(), change); !errors.Is(translate.Error(err), errs.InvalidToken) {
 		t.Errorf("a transfer of leadership: %v", err)
 	}
