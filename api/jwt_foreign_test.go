@@ -21,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/mockissuer"
+	"github.com/signet-kms/signet/test/harness/poll"
 	"github.com/signet-kms/signet/test/harness/testca"
 )
 
@@ -609,14 +610,7 @@ func TestJWKSFetchLimits(t *testing.T) {
 
 	f.Delete("jwt/foreign/corp").WantOK()
 
-	deadline := time.Now().Add(time.Minute)
-
-	for f.Server.KMS.JWT.ForeignKeys.Len() != 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("the node keeps the keys of a deleted issuer")
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	poll.Eventually(t, "the issuer's keys are dropped", func() bool { return f.Server.KMS.JWT.ForeignKeys.Len() == 0 })
 }
 
 // Invariant 7. A request that waits for keys delays no other, and what they change applies to it.

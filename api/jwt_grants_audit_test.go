@@ -4,11 +4,11 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // The records of one login name the same family and user, and hold no secret and no claim in clear.
@@ -153,10 +153,7 @@ func TestTokensAreWithheldWithoutTheirRecord(t *testing.T) {
 		resp.WantEqual("the audited Outcome", resp.Record().Outcome, audit.OutcomeWithheld)
 		p.clientCredentials(nil).WantOAuthError(503, "temporarily_unavailable").WantValue("code", "audit_unavailable")
 		move(log+".gone", log)
-		for deadline := time.Now().Add(time.Minute); p.Server.KMS.Core.Audit.Err() != nil &&
-			time.Now().Before(deadline); {
-			time.Sleep(10 * time.Millisecond)
-		}
+		poll.Eventually(t, "the audit log recovers", func() bool { return p.Server.KMS.Core.Audit.Err() == nil })
 	}
 
 	p.refresh(token).WantOK().WantAuditField("shared_turns", "1")

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/signet-kms/signet/api/internal/resttest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestIssuerSettingResetsToDefault(t *testing.T) {
@@ -54,10 +54,9 @@ func TestARepeatedIssuerCreationShowsNoLaterSettings(t *testing.T) {
 
 	root.Delete(path + "?grace=0").WantStatus(204)
 
-	for end := time.Now().Add(time.Minute); root.List("jwt/issuers?deleted=true").Code == 200 &&
-		time.Now().Before(end); {
-		time.Sleep(5 * time.Millisecond) // wait for the issuer to be destroyed
-	}
+	poll.Eventually(t, "the issuer is destroyed", func() bool {
+		return root.List("jwt/issuers?deleted=true").Code != 200
+	})
 
 	root.Post(path, `{"issuer":"https://private.example"}`).WantStatus(200)
 	creator.Post(path, body).WantStatus(409)

@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Anyone can ask an empty node to join a cluster, so a hanging join must not block init.
@@ -72,7 +73,7 @@ func TestHangingJoinDoesNotBlockInit(t *testing.T) {
 			if err != nil {
 				t.Errorf("init: %v", err)
 			}
-		case <-time.After(20 * time.Second):
+		case <-time.After(poll.Timeout):
 			t.Error("init waits for the join")
 		}
 	})

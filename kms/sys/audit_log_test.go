@@ -5,25 +5,26 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // awaitRecord waits for an audit log line that contains text, and returns it.
 func awaitRecord(n *kmstest.Node, t *testing.T, text string) []byte {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		for line := range bytes.Lines(n.AuditLog()) {
+	var line []byte
+	poll.Eventually(t, "an audit record contains "+text, func() bool {
+		for line = range bytes.Lines(n.AuditLog()) {
 			if bytes.Contains(line, []byte(text)) && bytes.HasSuffix(line, []byte("\n")) {
-				return line
+				return true
 			}
 		}
-	}
-	t.Fatalf("no audit record contains %q", text)
-	return nil
+		return false
+	})
+	return line
 }
 
 func TestAuditRecordsOfLongPathsAreBounded(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func wantMetric(t *testing.T, s *Server, line string) {
@@ -106,9 +106,10 @@ func TestANodeWithoutItsAuditLogIsNotServing(t *testing.T) {
 	if err := os.Rename(filepath.Join(dir, "audit"), filepath.Join(dir, "away")); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(30 * time.Second); s.KMS.Sys.Health().Serving && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	poll.Eventually(t, "the node stops handling requests", func() bool {
 		do(s, "POST", "/v1/transit/random/1", rootToken, "")
-	}
+		return !s.KMS.Sys.Health().Serving
+	})
 	wantMetric(t, s, "signet_serving 0")
 	do(s, "GET", "/v1/sys/health", "", "")
 	wantCounted(t, s, "sys/health", wire.AuditUnavailable)

@@ -1,6 +1,7 @@
 package alarm_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -95,11 +96,9 @@ func TestAFindingOutlastsRestartsAndTheDirectory(t *testing.T) {
 func TestAnOldCheckpoint(t *testing.T) {
 	n := watch(t)
 	await := func(waiting bool) {
-		for end := time.Now().Add(time.Minute); n.Checkpoints.Waiting().IsZero() == waiting; time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("records wait: %t", !waiting)
-			}
-		}
+		n.Eventually(fmt.Sprintf("waiting is %t", waiting), func() bool {
+			return n.Checkpoints.Waiting().IsZero() != waiting
+		})
 	}
 	tree, err := n.Checkpoints.Checkpoint(t.Context())
 	n.Succeeds(err)

@@ -214,9 +214,7 @@ func TestPeerQuestionsThatAreRefused(t *testing.T) {
 	n.Succeeds(os.Rename(dir, dir+".away"))
 	check("", good, true, wire.AuditNodeUnavailable)
 	n.Succeeds(os.Rename(dir+".away", dir))
-	for end := time.Now().Add(time.Minute); n.Core.Audit.Err() != nil && time.Now().Before(end); {
-		time.Sleep(20 * time.Millisecond)
-	}
+	n.Eventually("the audit log recovers", func() bool { return n.Core.Audit.Err() == nil })
 }
 
 func TestInventory(t *testing.T) {

@@ -28,6 +28,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/feature"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // outside is a witness of one log that can misbehave. test/interop/tlogjudges has the tests with a real one.
@@ -114,7 +115,7 @@ func (n testNode) grow(records int) *auditstate.Tree {
 // until asks for checkpoints until the only warning has the given text, or for "" until there is none.
 func (n testNode) until(warning string) wire.AuditLog {
 	n.T.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
+	for deadline := time.Now().Add(poll.Timeout); ; {
 		c := n.RootCall("sys/audit-log/checkpoint")
 		out, err := n.Proof.Checkpoint(n.T.Context(), c, struct{}{})
 		n.Succeeds(err)
@@ -259,11 +260,8 @@ func TestLastCheckpointIsCosignedAfterTheSeal(t *testing.T) {
 	tree := n.grow(1)
 	n.Succeeds(n.Sealing.Seal(n.RootCall("sys/seal")))
 	n.outside[0].answer(nil)
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		if text, _ := os.ReadFile(n.file(tree.ID, "checkpoint")); bytes.Contains(text, []byte("— a ")) {
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatalf("the file has %s", text)
-		}
-	}
+	n.Eventually("the checkpoint file has the cosignature", func() bool {
+		text, _ := os.ReadFile(n.file(tree.ID, "checkpoint"))
+		return bytes.Contains(text, []byte("— a "))
+	})
 }

@@ -1,12 +1,13 @@
 package kmstest
 
 import (
+	"fmt"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/internal/device"
 	"github.com/signet-kms/signet/kms/internal/device/devicetest"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // NewNodeWithDevice is like NewNode, with a simulated device named "hsm" whose key prefix is "signet-".
@@ -21,15 +22,14 @@ func NewNodeWithDevice(t testing.TB) (*Node, *devicetest.HSM) {
 // AwaitDevice skips any backoff, and waits until the node sends requests to its device.
 func (n *Node) AwaitDevice() {
 	n.T.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+	poll.Succeeds(n.T, func() error {
 		status := n.Core.Devices.Status()[0]
-		switch {
-		case status.State == device.Ready, status.State == device.Degraded:
-			return
-		case time.Now().After(deadline):
-			n.T.Fatalf("the device is still %s: %s", status.State, status.Message)
-		case status.State == device.Unavailable:
+		if status.State == device.Ready || status.State == device.Degraded {
+			return nil
+		}
+		if status.State == device.Unavailable {
 			n.Core.Devices.Retry()
 		}
-	}
+		return fmt.Errorf("the device is still %s: %s", status.State, status.Message)
+	})
 }

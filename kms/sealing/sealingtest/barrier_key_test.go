@@ -10,7 +10,6 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -292,11 +291,7 @@ func TestBarrierKeyRotatesByUse(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	for deadline := time.Now().Add(10 * time.Second); n.Core.Replica.View().Term == 1; clock.Sleep(t.Context(), time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not rotated: %+v", keyStatus(n))
-		}
-	}
+	n.Eventually("the barrier key is rotated", func() bool { return n.Core.Replica.View().Term != 1 })
 	if st := keyStatus(n); st.Term != 2 || st.Encryptions >= 1000 {
 		t.Errorf("%+v", st)
 	}

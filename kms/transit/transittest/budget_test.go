@@ -4,7 +4,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -52,12 +51,7 @@ func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 		t.Fatal(err)
 	}
 	latest := func() uint32 { return n.Core.Replica.View().Key(n.MountUUID(), "box").Latest }
-	for deadline := time.Now().Add(10 * time.Second); latest() != 2 && time.Now().Before(deadline); {
-		time.Sleep(5 * time.Millisecond)
-	}
-	if latest() != 2 {
-		t.Fatal("the key did not rotate automatically")
-	}
+	n.Eventually("the key rotates automatically", func() bool { return latest() == 2 })
 	fill(firstBlock - 1)
 	_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("x"), Version: 1}}, false)
 	if !errors.Is(err, errs.EncryptionsSpent) {

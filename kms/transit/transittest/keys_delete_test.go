@@ -126,10 +126,8 @@ func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	destroyed := func() bool { return n.Core.Replica.View().Tombstone(n.MountUUID(), "web") != nil }
-	for deadline := time.Now().Add(20 * time.Second); !destroyed() && time.Now().Before(deadline); {
-		time.Sleep(5 * time.Millisecond)
-	}
-	if !destroyed() || n.Core.Replica.View().Key(n.MountUUID(), "web") != nil {
+	n.Eventually("the key is destroyed", destroyed)
+	if n.Core.Replica.View().Key(n.MountUUID(), "web") != nil {
 		t.Fatal("the key is still there")
 	}
 	info, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/web"), ref, wire.KeyCreateRequest{Type: "ed25519"})
@@ -137,12 +135,9 @@ func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
 		t.Fatalf("recreating the key: %+v, %v", info.Key, err)
 	}
 	// Poll the audit log, because the destruction's outcome is logged only after the key is gone.
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		if bytes.Count(n.AuditLog(), []byte(`"operation":"transit/keys/destroy"`)) == 2 {
-			return
-		}
-	}
-	t.Error("the audit log lacks the destruction's intent or outcome record")
+	n.Eventually("the audit log has the destruction's intent and outcome", func() bool {
+		return bytes.Count(n.AuditLog(), []byte(`"operation":"transit/keys/destroy"`)) == 2
+	})
 }
 
 func TestAShortGracePeriodNeedsSudo(t *testing.T) {

@@ -3,7 +3,8 @@ package derived
 import (
 	"runtime"
 	"testing"
-	"time"
+
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 func TestValueLastsAsLongAsItsRecord(t *testing.T) {
@@ -16,12 +17,10 @@ func TestValueLastsAsLongAsItsRecord(t *testing.T) {
 	if got := [3]int{c.Get(a, count), c.Get(b, count), c.Get(a, count)}; got != [3]int{1, 2, 1} {
 		t.Errorf("values: %v", got)
 	}
-	for began, empty := time.Now(), false; !empty; time.Sleep(time.Millisecond) {
+	poll.Eventually(t, "the values are freed with their records", func() bool {
 		runtime.GC()
-		empty = true
+		empty := true
 		c.values.Range(func(_, _ any) bool { empty = false; return false })
-		if time.Since(began) > time.Minute {
-			t.Fatal("the values outlive their records")
-		}
-	}
+		return empty
+	})
 }

@@ -326,9 +326,5 @@ func TestTokensAreBoundToAddresses(t *testing.T) {
 		}
 		return false
 	}
-	for deadline := time.Now().Add(10 * time.Second); !logged(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the invalid_token record lacks the accessor")
-		}
-	}
+	n.Eventually("an invalid_token record has the accessor", logged)
 }

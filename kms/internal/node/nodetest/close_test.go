@@ -5,7 +5,6 @@ import (
 	"io"
 	"runtime"
 	"testing"
-	"time"
 	"weak"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -68,13 +67,10 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 	if err := n.Sealing.Seal(c); err != nil {
 		t.Fatal(err)
 	}
-	for range 500 {
-		if runtime.GC(); mount.Value() == nil {
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Error("a decrypted state is still reachable")
+	n.Eventually("no decrypted state is reachable", func() bool {
+		runtime.GC()
+		return mount.Value() == nil
+	})
 }
 
 func TestSealedNodeKeepsWhatIsCommittedAndAnswersNothing(t *testing.T) {

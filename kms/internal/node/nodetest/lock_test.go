@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
@@ -12,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/test/harness/poll"
 )
 
 // Every write to a record waits for that record's lock. Below cluster feature level 2, nothing else
@@ -77,7 +77,7 @@ func TestUnauthorizedWriteDoesNotQueueForLock(t *testing.T) {
 		}
 		defer unlock()
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Timeout)
 	defer cancel()
 	_, rotate := n.Transit.RotateKey(ctx, n.Call(token.Reveal(), "POST", "transit/keys/web/rotate"), ref)
 	role := n.Auth.WriteTokenRole(ctx, n.Call(token.Reveal(), "POST", "auth/token/roles/ci"), "ci", wire.TokenRoleRequest{})

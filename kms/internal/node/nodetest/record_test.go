@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -38,9 +37,7 @@ func TestNothingIsDoneWithoutAnAuditLog(t *testing.T) {
 	if err := os.Rename(log+".gone", log); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(10 * time.Second); n.Core.Audit.Err() != nil && time.Now().Before(deadline); {
-		time.Sleep(20 * time.Millisecond)
-	}
+	n.Eventually("the audit log recovers", func() bool { return n.Core.Audit.Err() == nil })
 	if _, err := n.Sign(ref); err != nil {
 		t.Fatalf("sign after the log came back: %v", err)
 	}

@@ -208,9 +208,7 @@ func TestTokenUseNeedsAuditRecord(t *testing.T) {
 	if err := os.Rename(log+".gone", log); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(10 * time.Second); n.Core.Audit.Err() != nil && time.Now().Before(deadline); {
-		time.Sleep(20 * time.Millisecond)
-	}
+	n.Eventually("the audit log recovers", func() bool { return n.Core.Audit.Err() == nil })
 	if left := n.Core.Replica.View().TokenByAccessor(info.Accessor).Uses; left != 2 {
 		t.Fatalf("%d uses left of 2", left)
 	}
