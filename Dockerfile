@@ -1,6 +1,6 @@
 # Builds Signet's image from source. You need only Docker with BuildKit, or Podman:
 #   docker build -t signet .
-# docs/containers.md explains how to run it.
+# docs/operate/containers.md explains how to run it.
 
 # The compilers run on this machine's architecture, even if the image is for the other one.
 FROM --platform=$BUILDPLATFORM golang:1.26-trixie AS programs

@@ -21,7 +21,7 @@ const (
 	adviceWriteBlock = "the index or cluster is blocked for writes, " +
 		"for example by a full disk or a lifecycle policy; remove the block"
 	adviceMapping = "the record doesn't match the index's mapping; " +
-		"install the index template from docs/audit-shipping.md, and then roll over the data stream or set a new index"
+		"install the index template from docs/security/audit-shipping.md, and then roll over the data stream or set a new index"
 )
 
 func elasticKind() kind {

@@ -107,7 +107,7 @@ type SignRequest struct {
 	// The JWT's algorithm, such as `RS256`. It is required for RSA and Ed25519 keys, and replaces the options for the
 	// hash, padding, and encoding.
 	Alg String `json:"alg,omitzero"`
-	// Additional [header fields](keys.md#jwts) of the JWT, as a JSON object. Signet sets `alg` and `kid`, and `typ` is
+	// Additional [header fields](keys/keys.md#jwts) of the JWT, as a JSON object. Signet sets `alg` and `kid`, and `typ` is
 	// `JWT` by default.
 	Header jsontext.Value `json:"header,omitzero"`
 

@@ -1,7 +1,7 @@
 //go:build linux || darwin
 
 // Signet-kube lets kube-apiserver sign service account tokens and protect Secrets with keys in
-// Signet. It serves ExternalJWTSigner and KMS v2 on unix sockets; see docs/control-plane.md, and
+// Signet. It serves ExternalJWTSigner and KMS v2 on unix sockets; see docs/operate/control-plane.md, and
 // DESIGN.md for the reasons.
 //
 // It is a module of its own, so that the server does not depend on gRPC. Its tests with a real

@@ -1,6 +1,6 @@
 // Signet-seal-cloud wraps and unwraps Signet's root key with a key of AWS KMS, Google Cloud KMS or
-// Azure Key Vault. The server runs it as the commands of a seal "exec"; see docs/auto-unseal.md.
-// As the command of a device, it signs with keys in AWS KMS; see serve.go and docs/aws-kms-keys.md.
+// Azure Key Vault. The server runs it as the commands of a seal "exec"; see docs/operate/auto-unseal.md.
+// As the command of a device, it signs with keys in AWS KMS; see serve.go and docs/keys/aws-kms-keys.md.
 //
 // It is a module of its own, so that the server depends on no cloud SDK. Its tests with real
 // servers are in test/e2e/deployment.

@@ -1,5 +1,5 @@
 // Signet-seal-pkcs11 wraps and unwraps Signet's root key with an AES key in a PKCS #11 token. The
-// server runs it as the commands of a seal "exec"; see docs/auto-unseal.md. As the command of a device,
+// server runs it as the commands of a seal "exec"; see docs/operate/auto-unseal.md. As the command of a device,
 // it signs with the token's private keys; see serve.go and kms/internal/device/DESIGN.md.
 //
 // It is a module of its own, and needs cgo to load the token's library. Its tests with real servers

@@ -68,5 +68,5 @@ func catchFIPSPanic(action func() error) (err error) {
 
 func fipsOnlyError(reason string) error {
 	return cli.WithHints(errors.New("this command can't run with GODEBUG=fips140=only: "+reason),
-		"use fips140=on, or remove the setting; see docs/threat-model.md#fips-140-and-compliance")
+		"use fips140=on, or remove the setting; see docs/security/threat-model.md#fips-140-and-compliance")
 }

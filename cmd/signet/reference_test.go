@@ -25,7 +25,7 @@ Each page below describes a ´signet´ command, its subcommands, and their flags
 run ´signet key create --help´ or ´man signet-key-create´. The pages are generated from the help texts by ´scripts/generate´.
 
 To tell the CLI which server and token to use, set its [environment variables](configuration.md#environment-variables).
-If you call it from a script, see [Exit codes](scripting.md#exit-codes).
+If you call it from a script, see [Exit codes](clients/scripting.md#exit-codes).
 `
 
 const commonFlags = `
@@ -39,8 +39,8 @@ A command's table lists these flags only if they work differently there. Its ´-
 | ´-o, --output format´ | Those that print a result | Print a ´table´ or ´json´. The default is ´SIGNET_FORMAT´, or ´table´. |
 | ´--field name´ | Those that print a result | Print only the value that has this name in the JSON output. |
 | ´--idempotency-key key´ | Most that make a change | Make a retry safe. If you run the command again with the same key within a day, it has no further effect. |
-| ´--yes´ | Those that [ask for confirmation](scripting.md#confirmation-prompts) | Skip the confirmation prompt. |
-| ´--mount path´ | Those for keys or for an auth method | Use the transit engine or auth method at this [mount](mounts.md) instead of the default one. |
+| ´--yes´ | Those that [ask for confirmation](clients/scripting.md#confirmation-prompts) | Skip the confirmation prompt. |
+| ´--mount path´ | Those for keys or for an auth method | Use the transit engine or auth method at this [mount](access/mounts.md) instead of the default one. |
 `
 
 // isCommon reports whether commonFlags describes a flag. If a command gives such a flag another meaning than

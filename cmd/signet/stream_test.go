@@ -26,7 +26,7 @@ func TestStreams(t *testing.T) {
 	})
 }
 
-// forgeCommand writes the file forged.enc as docs/large-files.md describes a stream, without a server. Its first line is
+// forgeCommand writes the file forged.enc as docs/keys/large-files.md describes a stream, without a server. Its first line is
 // START, the previous command's output and SUFFIX. The content of FILE, without a data key's label, is the data key.
 //
 //	forge START FILE [SUFFIX]

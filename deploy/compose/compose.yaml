@@ -1,6 +1,6 @@
 # Three Signet nodes with TLS on one machine, for trying failover. They share a TLS key, so this isn't for production.
 #   docker compose up --build --wait
-# docs/containers.md shows how to initialize and unseal the nodes.
+# docs/operate/containers.md shows how to initialize and unseal the nodes.
 name: signet
 
 x-container: &container

@@ -175,7 +175,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The cluster has no leader"
-          runbook: docs/cluster-reference.md#when-nodes-fail
+          runbook: docs/operate/cluster-reference.md#when-nodes-fail
       # In the next two rules, the offset stands in for "for", whose timer would restart whenever the cause changes.
       - alert: SignetPeerUnreachable
         expr: signet_peer_unreachable > 0 and on (job, instance, node_id) signet_peer_unreachable offset 2m > 0
@@ -201,7 +201,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The cluster's time is {{ $value | humanizeDuration }} ahead of the clocks"
-          runbook: docs/repair-time.md
+          runbook: docs/recover/repair-time.md
       - alert: SignetCPUOverloaded
         expr: signet_cpu_waiting_requests > 0
         for: 10m
@@ -221,13 +221,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write its audit log"
-          runbook: docs/operations.md#disks
+          runbook: docs/operate/operations.md#disks
       - alert: SignetAuditDamaged
         expr: signet_audit_damaged_segments > 0 or increase(signet_audit_foreign_files_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: "The audit log of {{ $labels.instance }} was damaged or replaced"
-          runbook: docs/audit-log.md#checks-for-damage
+          runbook: docs/security/audit-log.md#checks-for-damage
       - alert: SignetAuditMaintenanceFails
         expr: increase(signet_audit_maintenance_failures_total[1h]) > 0
         labels: {severity: warning}
@@ -240,19 +240,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The sink {{ $labels.sink }} of {{ $labels.instance }} is behind"
-          runbook: docs/audit-shipping.md
+          runbook: docs/security/audit-shipping.md
       - alert: SignetSinkLostRecords
         expr: increase(signet_audit_sink_lost_records_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: "The sink {{ $labels.sink }} of {{ $labels.instance }} has lost records"
-          runbook: docs/audit-shipping.md
+          runbook: docs/security/audit-shipping.md
       - alert: SignetLogLinesDropped
         expr: increase(signet_log_dropped_lines_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has dropped lines from its server log"
-          runbook: docs/operations.md#server-log
+          runbook: docs/operate/operations.md#server-log
       - alert: SignetBackupFails
         expr: increase(signet_snapshot_failures_total[1h]) > 0
         labels: {severity: warning}
@@ -271,7 +271,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is rejecting connections from a client that has too many open"
-          runbook: docs/operations.md#connections
+          runbook: docs/operate/operations.md#connections
       - alert: SignetAlarmsIncomplete
         expr: signet_alarm_silent_peers > 0 or increase(signet_alarm_dropped_networks_total[1h]) > 0
         for: 15m

@@ -129,7 +129,7 @@ func checkNotMisdated(c *node.Call, k *keystate.Key, cert *pgp.Certificate) erro
 	if c.View.Clock().Ahead == 0 || ahead <= clusterstate.MaxLag || isStored {
 		return nil
 	}
-	return badOpenPGP("it is dated in the future, because the cluster's time is ahead; see docs/repair-time.md")
+	return badOpenPGP("it is dated in the future, because the cluster's time is ahead; see docs/recover/repair-time.md")
 }
 
 func badOpenPGP(format string, args ...any) error {

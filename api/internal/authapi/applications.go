@@ -11,7 +11,7 @@ import (
 func ApplicationRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "LIST", Path: "identity/applications", Operation: "identity/applications/list",
-			Summary: "List the applications. With `?detail=true` it [describes them](access-reference.md#lists-with-details).",
+			Summary: "List the applications. With `?detail=true` it [describes them](access/access-reference.md#lists-with-details).",
 			Handler: rest.ListDetailed[wire.ApplicationData](k.Auth.ListApplications, auth.ApplicationListing)},
 		{Methods: "GET", Path: "identity/applications/{name}", Operation: "identity/applications/read",
 			Summary: "Describe an application.", Handler: rest.ReadNamed(k.Auth.ReadApplication)},

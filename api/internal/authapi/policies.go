@@ -48,7 +48,7 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Explain which policy rule applies to a path, and why.",
 			Handler: rest.Handle(checkPolicy).Returning(rest.ResponseOf[wire.PolicyCheckData](), rest.ResponseOf[wire.PolicyTextData]())},
 		{Methods: "POST PUT", Path: "sys/policies/access", Operation: "sys/policies/access", Effect: rest.NoWrite,
-			Summary: "List [who can use](access-reference.md#who-can-use-a-key) a key, an issuer, or a profile. Needs sudo.",
+			Summary: "List [who can use](access/access-reference.md#who-can-use-a-key) a key, an issuer, or a profile. Needs sudo.",
 			Handler: rest.Write(k.WhoCan.Lookup)},
 		{Methods: "GET", Path: "sys/policies/holders", Operation: "sys/policies/holders",
 			Summary: "List the roles and applications that have each policy, and count its tokens. Needs sudo.",

@@ -32,7 +32,7 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Handler: rest.Remove(k.Auth.DeleteTokenRole)},
 		{Methods: "LIST", Path: "auth/token/accessors", Operation: "auth/token/accessors", Vault: true,
 			Summary: "List the accessors of all tokens. Needs sudo. With `?detail=true` it [describes " +
-				"them](access-reference.md#lists-with-details).",
+				"them](access/access-reference.md#lists-with-details).",
 			Handler: rest.ListDetailed[wire.TokenData](k.Auth.ListAccessors, func() kms.Listing { return auth.AccessorListing(k.Auth) })},
 		{Methods: "GET POST PUT", Path: "auth/token/lookup-self", Operation: "auth/token/lookup",
 			Vault: true, Effect: rest.NoWrite,
@@ -69,7 +69,7 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Handler:      rest.ReadNamed(k.Auth.CountPath)},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-prefix/{prefix}", Operation: "auth/token/revoke-prefix",
 			Vault: true, LastVariable: rest.Subpath,
-			Summary: "Revoke the tokens that were [issued at or below a path](access-reference.md#revoke-tokens-by-path), such as " +
+			Summary: "Revoke the tokens that were [issued at or below a path](access/access-reference.md#revoke-tokens-by-path), such as " +
 				"`auth/approle/login`, and their children. Needs sudo.",
 			Handler: rest.WriteNamed(k.Auth.RevokePath)},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-force/{prefix}", Operation: "auth/token/revoke-prefix",

@@ -20,7 +20,7 @@ import (
 func IssuerRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "LIST", Path: "jwt/issuers", Operation: "jwt/issuers/list",
-			Summary: "List the issuers. With `?detail=true` it [describes them](access-reference.md#lists-with-details).",
+			Summary: "List the issuers. With `?detail=true` it [describes them](access/access-reference.md#lists-with-details).",
 			Handler: rest.HandleQuery(listIssuers).Returning(rest.ResponseOf[wire.Keys](),
 				rest.ResponseOf[wire.DetailedList[wire.IssuerData]](), rest.ResponseOf[wire.DeletedIssuers]())},
 		{Methods: "GET", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/read",
@@ -114,7 +114,7 @@ func deleteIssuer(rq *rest.Request, q *rest.GraceQuery, _ *rest.Nothing) (rest.N
 func ForeignRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "LIST", Path: "jwt/foreign", Operation: "jwt/foreign/list",
-			Summary: "List the foreign issuers. With `?detail=true` it [describes them](access-reference.md#lists-with-details).",
+			Summary: "List the foreign issuers. With `?detail=true` it [describes them](access/access-reference.md#lists-with-details).",
 			Handler: rest.ListDetailed[wire.ForeignIssuerData](k.JWT.ListForeign, k.JWT.ForeignListing)},
 		{Methods: "GET", Path: "jwt/foreign/{issuer}", Operation: "jwt/foreign/read",
 			Summary: "Describe a foreign issuer, including any error in fetching its keys.",

@@ -39,7 +39,7 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			BeforeRouting: &rest.PathRule{TakesSuffix: true}, FurtherPolicyPath: "jwt/unwrap/{issuer}",
 			Summary: "Authorize an end user's request for a gateway. The HTTP status is the decision.",
 			Handler: rest.Direct(authorizeJWT, rest.RawResponse("").When("200", "The request is allowed. "+
-				"Headers such as `X-Signet-Subject` have the token's claims; see [Gateways](gateways.md).")).
+				"Headers such as `X-Signet-Subject` have the token's claims; see [Gateways](jwt/gateways.md).")).
 				Or(challenges()...).WithQuery(reflect.TypeFor[gatewayQuery]())},
 		{Methods: "POST", Path: "jwt/introspect/{issuer}", Operation: "jwt/introspect",
 			Auth: ByClient, Body: rest.FormBody, Effect: rest.NoWrite, Errors: oauthErrors,

@@ -46,11 +46,11 @@ func tagOf(area string) (*tag, bool) {
 
 var areaTexts = map[string][2]string{
 	"jwt": {"JWTs", "These endpoints sign, verify, and revoke the JWTs of an issuer. To get started, see " +
-		"[Issuing tokens](issuing-tokens.md) and [Verifying tokens](verifying-tokens.md)."},
+		"[Issuing tokens](jwt/issuing-tokens.md) and [Verifying tokens](jwt/verifying-tokens.md)."},
 	"issuers": {"Issuers and profiles", "An issuer has the key that signs your JWTs, and its profiles are the " +
-		"templates and rules for those tokens. A [foreign issuer](foreign-issuers.md) is an external identity " +
+		"templates and rules for those tokens. A [foreign issuer](jwt/foreign-issuers.md) is an external identity " +
 		"provider whose tokens Signet verifies."},
-	"oauth": {"OAuth and OpenID Connect", "These endpoints make an issuer an [OAuth server](oauth.md), and publish " +
+	"oauth": {"OAuth and OpenID Connect", "These endpoints make an issuer an [OAuth server](oauth/oauth.md), and publish " +
 		"its keys and metadata.\n\n" +
 		"The paths below `/issuers/` and `/.well-known/` are not below `/v1/`. Their requests are forms, and their " +
 		"responses have no envelope. Errors of the OAuth endpoints also have the fields `error` and " +
@@ -60,34 +60,34 @@ var areaTexts = map[string][2]string{
 		"`introspect` endpoints also accept a Signet token, or a role ID and a secret ID.\n\n" +
 		"Policies, rate limits, and audit records know these endpoints as `jwt/token/:issuer`, " +
 		"`jwt/revocation/:issuer`, and `jwt/introspect/:issuer`. A client needs a policy only for introspection " +
-		"and for [client credentials](client-credentials.md), but a `deny` rule applies to all three endpoints. " +
+		"and for [client credentials](oauth/client-credentials.md), but a `deny` rule applies to all three endpoints. " +
 		"Signet ignores `Idempotency-Key` unless the caller sends a token."},
 	"transit": {"Cryptographic operations", "These endpoints sign, verify, encrypt, and decrypt with " +
-		"[your keys](keys.md). In their paths, `mount` is the path of a transit engine, which is `transit` by default."},
-	"approvals": {"Approvals", "These endpoints make a signing key require [people's approval](approval-reference.md)."},
-	"keys": {"Keys", "These endpoints create, rotate, import, and delete the [keys](keys.md) of a transit engine. " +
+		"[your keys](keys/keys.md). In their paths, `mount` is the path of a transit engine, which is `transit` by default."},
+	"approvals": {"Approvals", "These endpoints make a signing key require [people's approval](signing/approval-reference.md)."},
+	"keys": {"Keys", "These endpoints create, rotate, import, and delete the [keys](keys/keys.md) of a transit engine. " +
 		"In their paths, `mount` is the engine's path, which is `transit` by default."},
-	"tokens": {"Tokens and response wrapping", "These endpoints manage the [tokens](service-tokens.md) that callers " +
-		"send to Signet, [wrapped responses](response-wrapping.md), and the sessions of the web console."},
-	"policies": {"Policies and rate limits", "[Policies](access.md) decide which paths a token may use, " +
-		"and [rate limits](rate-limits.md) decide how often."},
+	"tokens": {"Tokens and response wrapping", "These endpoints manage the [tokens](access/service-tokens.md) that callers " +
+		"send to Signet, [wrapped responses](access/response-wrapping.md), and the sessions of the web console."},
+	"policies": {"Policies and rate limits", "[Policies](access/access.md) decide which paths a token may use, " +
+		"and [rate limits](access/rate-limits.md) decide how often."},
 	"approle": {"AppRole and applications", "A service logs in to AppRole with a role ID and a secret ID. An " +
-		"[application](approle.md) groups the roles and tokens of one service."},
+		"[application](access/approle.md) groups the roles and tokens of one service."},
 	"logins": {"JWT, OIDC, Kubernetes, and certificate logins", "These auth methods exchange an identity from " +
-		"elsewhere for a Signet token. To set one up, see [Logins](logins.md)."},
+		"elsewhere for a Signet token. To set one up, see [Logins](access/logins.md)."},
 	"mounts": {"Mounts", "These endpoints enable, configure, move, and disable the transit engines and auth " +
-		"methods, which are called [mounts](mounts.md)."},
+		"methods, which are called [mounts](access/mounts.md)."},
 	"seal": {"Seal and ceremonies", "These endpoints initialize the cluster, seal and unseal a node, " +
 		"and run the ceremonies that generate a root token or replace the unseal key shares (a rekey).\n\n" +
 		"A ceremony exists only in one node's memory, so send all of its requests to that node. They need a token " +
-		"with sudo, unless they come [from the node itself](seal-reference.md#where-a-ceremony-runs): from a " +
+		"with sudo, unless they come [from the node itself](operate/seal-reference.md#where-a-ceremony-runs): from a " +
 		"loopback address or the listener's own address, with no sign of a proxy or browser.\n\n" +
 		"Each step of a ceremony has several paths. On Vault's paths (`sys/generate-root`, `sys/rekey`, and " +
 		"`sys/rekey-recovery-key`), responses have no envelope, and the setting `enable_unauthenticated_access` " +
 		"allows requests without a token from any address. `sys/rotate/root/result` has no other path, and always " +
 		"needs a token."},
-	"cluster": {"Cluster, backups, and monitoring", "These endpoints manage the [nodes of a cluster](cluster.md), " +
-		"[save and restore backups](backup-and-recovery.md), and report a node's health and metrics."},
-	"audit": {"Audit log", "These endpoints [search the audit logs](audit-search.md) of all nodes, and " +
-		"[prove that no record has changed](audit-proof.md)."},
+	"cluster": {"Cluster, backups, and monitoring", "These endpoints manage the [nodes of a cluster](operate/cluster.md), " +
+		"[save and restore backups](recover/backup-and-recovery.md), and report a node's health and metrics."},
+	"audit": {"Audit log", "These endpoints [search the audit logs](security/audit-search.md) of all nodes, and " +
+		"[prove that no record has changed](security/audit-proof.md)."},
 }

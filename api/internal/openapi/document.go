@@ -164,7 +164,7 @@ func (p properties) MarshalJSONTo(enc *jsontext.Encoder) error {
 }
 
 // manualLink matches a Markdown link to a page of the manual. Descriptions write such links relative to docs/.
-var manualLink = regexp.MustCompile(`\[([^\[\]]+)\]\(([\w-]+\.md)(#[\w-]+)?\)`)
+var manualLink = regexp.MustCompile(`\[([^\[\]]+)\]\(([\w/-]+\.md)(#[\w-]+)?\)`)
 
 // JSON encodes the document. Links to the manual become plain text, because the document is read without the manual.
 func (d *Document) JSON() ([]byte, error) {

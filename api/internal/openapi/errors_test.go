@@ -111,7 +111,7 @@ This page is generated from the server's source by ` + "`scripts/generate`" + `.
 
 Every response with status 400 and above has ` + "`errors`" + ` (human-readable messages, which may change), ` + "`code`" + ` (a stable value for clients to check), and ` + "`request_id`" + `, which also appears in the audit record.
 If one field of the request caused the error, ` + "`field`" + ` has its name.
-A JWT that does not verify is not an error: the [JWT reference](jwt-reference.md#verification-failure-reasons) lists those reasons.
+A JWT that does not verify is not an error: the [JWT reference](jwt/jwt-reference.md#verification-failure-reasons) lists those reasons.
 `
 
 // codeLink matches Go doc links, which are removed from the generated page.

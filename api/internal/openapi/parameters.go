@@ -62,7 +62,7 @@ func sharedParameters() map[string]*parameter {
 		"Send the index from an earlier response to read your own writes at any node.")
 	add("header", wire.HeaderConsistency,
 		"Serves the request from a state that includes every acknowledged write.", "strict")
-	add("header", headerWrapTTL, "Asks for [response wrapping](response-wrapping.md), with a wrapping token that "+
+	add("header", headerWrapTTL, "Asks for [response wrapping](access/response-wrapping.md), with a wrapping token that "+
 		"lives this long, such as `120` or `5m`. A successful response with a body is then a `WrappedResponse` "+
 		"instead of the schema that the operation lists.")
 	add("header", dpop.Header, "A DPoP proof (RFC 9449), for a token that is bound to the client's key.")

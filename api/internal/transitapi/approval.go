@@ -12,7 +12,7 @@ func ApprovalRoutes(k *kms.Service) []*rest.Route {
 	const rule, requests = "{mount}/keys/{name}/approval-rule", "{mount}/keys/{name}/approvals"
 	return []*rest.Route{
 		{Methods: "GET", Path: rule, Operation: "transit/approval-rule/read",
-			Summary: "Read a key's [approval rule](approval-reference.md).",
+			Summary: "Read a key's [approval rule](signing/approval-reference.md).",
 			Handler: readOnKey(k.Transit.ReadApprovalRule)},
 		{Methods: "POST PUT", Path: rule, Operation: "transit/approval-rule/write",
 			Summary: "Add or replace a key's approval rule. Needs sudo. A weaker rule also needs approval.",

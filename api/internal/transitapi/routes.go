@@ -64,7 +64,7 @@ func CryptoRoutes() []*rest.Route {
 func KeyRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "LIST", Path: "{mount}/keys", Operation: "transit/keys/list", Vault: true,
-			Summary: "List the keys. With `?detail=true` it [describes them](access-reference.md#lists-with-details).",
+			Summary: "List the keys. With `?detail=true` it [describes them](access/access-reference.md#lists-with-details).",
 			Handler: rest.HandleQuery(listKeys).Returning(rest.ResponseOf[wire.Keys](),
 				rest.ResponseOf[wire.DetailedList[wire.KeySummary]](), rest.ResponseOf[wire.DeletedKeys]())},
 		{Methods: "GET", Path: "{mount}/keys/{name}", Operation: "transit/keys/read", Vault: true,

@@ -54,7 +54,7 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 	case "operator usage", "operator utilization":
 		return is + "audit report"
 	case "operator migrate":
-		return "Signet supports only Raft storage; to move keys from Vault, see docs/coming-from-vault.md, " +
+		return "Signet supports only Raft storage; to move keys from Vault, see docs/upgrade/coming-from-vault.md, " +
 			"and to change the seal, run: signet operator migrate-seal"
 	case "audit enable", "audit disable", "audit list":
 		return "the audit log is always on; to forward it, add a sink block to the configuration file, " +

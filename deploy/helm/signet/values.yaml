@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/operate/kubernetes.md.
 
 # The Signet image that you built, with its tag or digest. Required.
 image: ""

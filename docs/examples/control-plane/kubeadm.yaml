@@ -1,4 +1,4 @@
-# Add these settings to your kubeadm configuration. See ../../control-plane.md.
+# Add these settings to your kubeadm configuration. See ../../operate/control-plane.md.
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 patches: {directory: /etc/kubernetes/patches}

@@ -1,4 +1,4 @@
-# A static Pod, for /etc/kubernetes/manifests on each control-plane host. See ../../control-plane.md.
+# A static Pod, for /etc/kubernetes/manifests on each control-plane host. See ../../operate/control-plane.md.
 apiVersion: v1
 kind: Pod
 metadata:

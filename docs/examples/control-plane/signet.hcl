@@ -1,4 +1,4 @@
-# For "signet apply", after sa.key was imported as kube-sa. See ../../control-plane.md.
+# For "signet apply", after sa.key was imported as kube-sa. See ../../operate/control-plane.md.
 
 key "kube-secrets" {
   type        = "aes256-gcm96"

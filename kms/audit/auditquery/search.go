@@ -24,7 +24,7 @@ const (
 // followInterval is the pause between the rounds of a request that waits for new records.
 const followInterval = time.Second
 
-// Search returns one page of matching records. docs/audit-search.md describes the query string. It
+// Search returns one page of matching records. docs/security/audit-search.md describes the query string. It
 // requires read and sudo. Errors: errs.BadRequest, errs.RateLimited, errs.Busy.
 func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditRecords, err error) {
 	err = s.run(ctx, c, operationSearch, rawQuery, func(f *fanout) {

@@ -18,7 +18,7 @@ func TestOnlyDeletingATokenRoleEndsRenewals(t *testing.T) {
 
 	s.must("POST", path, object{"allowed_policies": "other", "token_period": 0, "renewable": false, "token_bound_cidrs": "192.0.2.0/24"})
 	if s.AdvanceTime(40 * time.Minute); !h.renews() {
-		t.Error("narrowing the role ended the renewals; docs/access-reference.md says that it doesn't")
+		t.Error("narrowing the role ended the renewals; docs/access/access-reference.md says that it doesn't")
 	}
 	want := func(after string) {
 		if renews, works := h.renews(), h.works(h.token); renews || !works {

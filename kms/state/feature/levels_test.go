@@ -17,7 +17,7 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-var update = flag.Bool("update", false, "write the table in docs/upgrading.md")
+var update = flag.Bool("update", false, "write the table in docs/upgrade/upgrading.md")
 
 func TestLevelsAreInOrder(t *testing.T) {
 	t.Parallel()
@@ -73,7 +73,7 @@ func TestEachLevelHasARowAndAGroupOfFeatures(t *testing.T) {
 func TestTableInTheManual(t *testing.T) {
 	t.Parallel()
 	const (
-		page   = "../../../docs/upgrading.md"
+		page   = "../../../docs/upgrade/upgrading.md"
 		header = "| Level | First release | Main features |\n|---|---|---|\n"
 	)
 
@@ -83,7 +83,7 @@ func TestTableInTheManual(t *testing.T) {
 	}
 	got := regexp.MustCompile(regexp.QuoteMeta(header) + `(\|.*\n)*`).FindString(string(text))
 	if got == "" {
-		t.Fatalf("docs/upgrading.md has no table that begins with:\n%s", header)
+		t.Fatalf("docs/upgrade/upgrading.md has no table that begins with:\n%s", header)
 	}
 
 	want := header
@@ -98,6 +98,6 @@ func TestTableInTheManual(t *testing.T) {
 		return
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("docs/upgrading.md is out of date; run scripts/generate levels (-want +got):\n%s", diff)
+		t.Errorf("docs/upgrade/upgrading.md is out of date; run scripts/generate levels (-want +got):\n%s", diff)
 	}
 }

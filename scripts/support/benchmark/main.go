@@ -1,5 +1,5 @@
 // Command benchmark measures Signet beside Vault and a bare handler, and prints
-// docs/performance.md. Run it through scripts/bench, which builds the servers and cleans up.
+// docs/operate/performance.md. Run it through scripts/bench, which builds the servers and cleans up.
 //
 // It has no targets: only a request that fails is an error. All servers are its own and listen on
 // loopback.

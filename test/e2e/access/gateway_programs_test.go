@@ -224,7 +224,7 @@ func wantIdentity(t *testing.T, what string, seen http.Header, token, subject, s
 	}
 }
 
-// documentedGateway is a gateway of docs/gateways.md, with what differs between them.
+// documentedGateway is a gateway of docs/jwt/gateways.md, with what differs between them.
 type documentedGateway struct {
 	program      string
 	start        func(*gatewayFixture, gatewaySite)

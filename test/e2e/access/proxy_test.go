@@ -27,20 +27,20 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// The proxies run on the node's machine and connect from proxyIP, as docs/proxy.md advises.
+// The proxies run on the node's machine and connect from proxyIP, as docs/operate/proxy.md advises.
 const proxyIP, clientIP, otherClientIP, claimedIP = "127.0.0.2", "127.0.0.3", "127.0.0.4", "192.0.2.1"
 
-// proxyRecipe returns the first code block in a language after a heading of docs/proxy.md.
+// proxyRecipe returns the first code block in a language after a heading of docs/operate/proxy.md.
 func proxyRecipe(t *testing.T, heading, language string) string {
 	t.Helper()
-	block := regexp.MustCompile("(?s)# " + heading + "\n.*?\n```" + language + "\n(.*?\n)```\n").FindSubmatch(fixture.ReadFile(t, "../../../docs/proxy.md"))
+	block := regexp.MustCompile("(?s)# " + heading + "\n.*?\n```" + language + "\n(.*?\n)```\n").FindSubmatch(fixture.ReadFile(t, "../../../docs/operate/proxy.md"))
 	if block == nil {
-		t.Fatalf("docs/proxy.md has no %s block under %q", language, heading)
+		t.Fatalf("docs/operate/proxy.md has no %s block under %q", language, heading)
 	}
 	return string(block[1])
 }
 
-// proxiedNode is a node with the listener settings of docs/proxy.md.
+// proxiedNode is a node with the listener settings of docs/operate/proxy.md.
 type proxiedNode struct {
 	*apitest.Node
 	ca, public string // files: the node's CA, and the proxy's certificate with its key

@@ -25,7 +25,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// The OpenSearch example of docs/audit-shipping.md runs against a real OpenSearch, first without the
+// The OpenSearch example of docs/security/audit-shipping.md runs against a real OpenSearch, first without the
 // index template and then with it. SIGNET_TEST_OPENSEARCH names the program, unless it is in PATH.
 // conda-forge's package opensearch will do; it has no security plugin.
 func TestOpenSearch(t *testing.T) {

@@ -25,7 +25,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// rsyslog is a real rsyslogd with the configuration of docs/audit-shipping.md.
+// rsyslog is a real rsyslogd with the configuration of docs/security/audit-shipping.md.
 type rsyslog struct {
 	t                        *testing.T
 	dir, tcp, tls, cert, key string
@@ -53,7 +53,7 @@ func startRsyslog(t *testing.T) *rsyslog {
 
 // shippingExamples returns the page's code blocks in one language.
 func shippingExamples(t *testing.T, language string) (blocks []string) {
-	page := string(fixture.ReadFile(t, "../../../docs/audit-shipping.md"))
+	page := string(fixture.ReadFile(t, "../../../docs/security/audit-shipping.md"))
 	for _, block := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1) {
 		blocks = append(blocks, block[1])
 	}

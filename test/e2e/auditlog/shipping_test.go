@@ -45,7 +45,7 @@ func sinkMetrics(n *apitest.Node, name string) map[string]float64 {
 	return values
 }
 
-// All examples of docs/audit-shipping.md run on one node, which is killed and comes back sealed.
+// All examples of docs/security/audit-shipping.md run on one node, which is killed and comes back sealed.
 func TestDocumentedSinks(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("logrotate"); err != nil {
@@ -205,7 +205,7 @@ func signPaced(t *testing.T, n *apitest.Node, phase string, during func()) {
 	during()
 }
 
-// rsyslogd hangs behind the proxies of docs/audit-shipping.md, and is killed with records unread.
+// rsyslogd hangs behind the proxies of docs/security/audit-shipping.md, and is killed with records unread.
 // Without the page's setting, nginx confirms them in its place.
 func TestSyslogThroughAProxy(t *testing.T) {
 	t.Parallel()

@@ -162,7 +162,7 @@ func TestJWTsAreDatedAndRevokedWhileTimeIsAhead(t *testing.T) {
 	}
 }
 
-// This test follows the steps of docs/repair-time.md.
+// This test follows the steps of docs/recover/repair-time.md.
 func TestRepairTime(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Clocked())

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/browser"
 )
 
-// accessPolicy is the policy "ci" of docs/access.md, below a comment that looks like markup and like a rule.
+// accessPolicy is the policy "ci" of docs/access/access.md, below a comment that looks like markup and like a rule.
 const accessPolicy = "# " + markup + ` path "transit/sign/release" {}
 path "transit/sign/release"   { capabilities = ["update"] }
 path "transit/verify/release" { capabilities = ["update"] }
@@ -35,7 +35,7 @@ func (p *page) awaitMarkedRules(want string) {
 	p.Until(`[...document.querySelectorAll(".marked")].map((e) => e.innerText).join(" ").replace(/\s+/g, " ").trim() === ` + browser.JS(want))
 }
 
-// The denied path of docs/access.md shows rule and hint, and a draft allows it. The stored policy changes
+// The denied path of docs/access/access.md shows rule and hint, and a draft allows it. The stored policy changes
 // only when the draft is saved.
 func TestAccessDraft(t *testing.T) {
 	t.Parallel()

@@ -137,7 +137,7 @@ func TestApprovalRequests(t *testing.T) {
 	n.Policy("approver", `
 		path "sys/approvals" { capabilities = ["read"] }
 		path "transit/keys/release/approvals*" { capabilities = ["read", "update"] }
-		path "transit/keys/release/approval-rule" { capabilities = ["read"] }`) // as in docs/approvals.md
+		path "transit/keys/release/approval-rule" { capabilities = ["read"] }`) // as in docs/signing/approvals.md
 	p := signOnAs(t, n, idp, "ana", link)
 	app, lib := filepath.Join(t.TempDir(), "app.bin"), filepath.Join(t.TempDir(), "lib.bin")
 	must(t, os.WriteFile(app, []byte("app"), 0o600), os.WriteFile(lib, []byte("changed"), 0o600))

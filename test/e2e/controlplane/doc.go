@@ -1,3 +1,3 @@
-// Package controlplane follows docs/control-plane.md with signet-kube, three Signet nodes, kubeadm,
+// Package controlplane follows docs/operate/control-plane.md with signet-kube, three Signet nodes, kubeadm,
 // kubectl, kube-apiserver and etcd. It has only tests.
 package controlplane

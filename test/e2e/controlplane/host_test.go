@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	page     = "../../../docs/control-plane.md"
+	page     = "../../../docs/operate/control-plane.md"
 	examples = "../../../docs/examples/control-plane"
 	// exampleAddresses stands for the Signet nodes in the example files.
 	exampleAddresses = "https://signet1.example:8200,https://signet2.example:8200,https://signet3.example:8200"
@@ -98,7 +98,7 @@ func (h *host) logIn() {
 }
 
 // rebuildSignet replaces the Signet nodes by one that is made from a backup and tombstones. A restore revokes all
-// logins, so the shell continues with the new root token, as docs/disaster-recovery.md does.
+// logins, so the shell continues with the new root token, as docs/recover/disaster-recovery.md does.
 func (h *host) rebuildSignet(backup, tombstones string) {
 	h.t.Helper()
 	for _, n := range h.signet.Nodes {

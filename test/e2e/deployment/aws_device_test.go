@@ -21,14 +21,14 @@ func TestIssuerInAWSKMS(t *testing.T) {
 	const secret = "secret-of-the-aws-user"
 	t.Setenv("AWS_SECRET_ACCESS_KEY", secret)
 
-	guide, err := os.ReadFile("../../../docs/aws-kms-keys.md")
+	guide, err := os.ReadFile("../../../docs/keys/aws-kms-keys.md")
 	must(t, err)
 	block := regexp.MustCompile(`(?s)device "aws" \{.*?\}\n`).FindString(string(guide))
 	block = strings.Replace(block, "/usr/bin/signet-seal-cloud", program, 1)
 	block = strings.Replace(block, "}", "  timeout = \"30s\"\n}", 1) // the machine may be busy
 
 	cluster := survivesOutageAndRotation(t, guidedDevice{
-		guide:   "aws-kms-keys.md",
+		guide:   "keys/aws-kms-keys.md",
 		policy:  "aws-keys",
 		name:    "aws",
 		config:  block,

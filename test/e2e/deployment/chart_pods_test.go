@@ -24,7 +24,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// testPods takes the chart's Pods through the steps of docs/kubernetes.md.
+// testPods takes the chart's Pods through the steps of docs/operate/kubernetes.md.
 func testPods(t *testing.T, r release, network *apitest.Network) {
 	root, err := daemon.ModuleRoot()
 	must(t, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/softhsm"
 )
 
-// The token and the key are made as in docs/auto-unseal.md. Not parallel: SoftHSM gets its settings
+// The token and the key are made as in docs/operate/auto-unseal.md. Not parallel: SoftHSM gets its settings
 // from the environment.
 func TestSoftHSM(t *testing.T) {
 	const module, pin = softhsm.Module, softhsm.PIN

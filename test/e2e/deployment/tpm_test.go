@@ -144,7 +144,7 @@ func TestIssuerInATPM(t *testing.T) {
 	p := startTPM(t)
 
 	cluster := survivesOutageAndRotation(t, guidedDevice{
-		guide:     "hsm-keys.md",
+		guide:     "keys/hsm-keys.md",
 		policy:    "hsm-keys",
 		name:      "hsm",
 		config:    p.deviceBlock(program),

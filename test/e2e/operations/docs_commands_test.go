@@ -4,10 +4,12 @@ package operations_test
 
 import (
 	"context"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/administrator"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/daemon"
+	"github.com/signet-kms/signet/test/harness/fixture"
 )
 
 // This test runs the commands in the documentation. Each page's "sh" code blocks run in order in
@@ -26,49 +29,72 @@ import (
 // Unless a page is in rootPages, its reader is an administrator with a stored login, and with a list in SIGNET_ADDR.
 func TestDocumentedCommandsRun(t *testing.T) {
 	t.Parallel()
-	pages, err := filepath.Glob("../../../docs/*.md")
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages: %v", err)
-	}
-	ran := 0
-	for _, page := range append(pages, "../../../README.md") {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
+
+	var ran []string
+	for _, page := range append(manualPages(t), "../README.md") {
+		text := string(fixture.ReadFile(t, filepath.Join(manualDir, page)))
+		script := commandsOf(withExampleSetup(t, text))
+		if script == "" {
+			continue
 		}
-		if script := commandsOf(withExampleSetup(t, string(text))); script != "" {
-			ran++
-			t.Run(filepath.Base(page), func(t *testing.T) {
-				t.Parallel()
-				for _, needs := range neededPrograms.FindAllSubmatch(text, -1) {
-					apitest.Needs(t, strings.Fields(string(needs[1]))...)
-				}
-				runPage(t, filepath.Base(page), script)
-			})
+
+		ran = append(ran, page)
+		t.Run(filepath.Base(page), func(t *testing.T) {
+			t.Parallel()
+			for _, needs := range neededPrograms.FindAllStringSubmatch(text, -1) {
+				apitest.Needs(t, strings.Fields(needs[1])...)
+			}
+			runPage(t, page, script)
+		})
+	}
+
+	for page := range rootPages {
+		if !slices.Contains(ran, page) {
+			t.Errorf("%s is in rootPages, but none of its commands ran", page)
 		}
 	}
-	if ran < 8 {
-		t.Errorf("%d pages have commands", ran)
-	}
+}
+
+const manualDir = "../../../docs"
+
+// manualPages returns the paths of the pages below docs/. It omits only the folders that have tests of their own, so
+// that the commands in a new folder run without a change here.
+func manualPages(t *testing.T) []string {
+	testedElsewhere := []string{"api", "cli", "examples", "monitoring"}
+
+	var pages []string
+	err := fs.WalkDir(os.DirFS(manualDir), ".", func(name string, _ fs.DirEntry, err error) error {
+		if slices.Contains(testedElsewhere, name) {
+			return fs.SkipDir
+		}
+		if filepath.Ext(name) == ".md" {
+			pages = append(pages, name)
+		}
+		return err
+	})
+	apitest.NoError(t, err)
+
+	return pages
 }
 
 // rootPages are the pages whose commands run with a root token, each with its reason. A page that starts its own server
 // for the shares isn't among them, and calls become_admin. test/README.md gives the reason for the container guides.
 var rootPages = map[string]string{
-	"README.md":                "it is the tutorial for a development node",
-	"getting-started.md":       "it is the tutorial in which the reader initializes a first node",
-	"shares-and-root-token.md": "it generates and revokes root tokens",
-	"api.md":                   referenceExamples,
-	"jwt-reference.md":         referenceExamples,
-	"keys.md":                  referenceExamples,
-	"oauth-reference.md":       referenceExamples,
-	"vault-compatibility.md":   referenceExamples,
+	"../README.md":                     "it is the tutorial for a development node",
+	"getting-started.md":               "it is the tutorial in which the reader initializes a first node",
+	"operate/shares-and-root-token.md": "it generates and revokes root tokens",
+	"api.md":                           referenceExamples,
+	"jwt/jwt-reference.md":             referenceExamples,
+	"keys/keys.md":                     referenceExamples,
+	"oauth/oauth-reference.md":         referenceExamples,
+	"upgrade/vault-compatibility.md":   referenceExamples,
 }
 
 const referenceExamples = "it is a reference, with separate examples for a development node instead of steps"
 
 var (
 	commandBlock    = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
+	exampleSetup    = regexp.MustCompile(`\[set up the example application\]\([./\w]*example-setup\.md\)`)
 	neededPrograms  = regexp.MustCompile(`<!-- needs: (.*) -->`)
 	developmentNode = regexp.MustCompile(`(?m)^(signet server --dev .*) &$`)
 	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
@@ -78,11 +104,11 @@ var (
 
 // withExampleSetup inserts the page example-setup.md where a guide sends its reader there.
 func withExampleSetup(t *testing.T, page string) string {
-	setup, err := os.ReadFile("../../../docs/example-setup.md")
+	setup, err := os.ReadFile("../../../docs/clients/example-setup.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.Replace(page, "[set up the example application](example-setup.md)", string(setup), 1)
+	return exampleSetup.ReplaceAllLiteralString(page, string(setup))
 }
 
 // commandsOf extracts a page's script. It returns "" if the page has no commands.
@@ -138,7 +164,7 @@ job_signed() {
 }
 `
 
-// runPage runs the script of the page with the given file name, and returns its output.
+// runPage runs the script of the page with the given path below docs/, and returns its output.
 func runPage(t *testing.T, page, script string) string {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o755); err != nil {

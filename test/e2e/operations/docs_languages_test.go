@@ -20,13 +20,13 @@ import (
 
 func TestPythonGuide(t *testing.T) {
 	const python = "/usr/bin/python3" // another python3 in PATH may not see Debian's packages
-	g := newGuide(t, "python.md", python, "-c", "import hvac, jwt")
+	g := newGuide(t, "clients/python.md", python, "-c", "import hvac, jwt")
 	g.useExample(t, "python", "python", "session_check.py")
 	g.follow(t, "ln -s "+python+" bin/\n", g.rejections+"python3 session_check.py\n")
 }
 
 func TestNodeGuide(t *testing.T) {
-	g := newGuide(t, "nodejs.md", "npm", "--version")
+	g := newGuide(t, "clients/nodejs.md", "npm", "--version")
 	g.useExample(t, "nodejs", "ts", "session_check.ts")
 	g.installPackages(t)
 	g.follow(t, "export npm_config_update_notifier=false\n", g.rejections+"node session_check.js\n")
@@ -41,7 +41,7 @@ func (g guide) installPackages(t *testing.T) {
 }
 
 func TestCurlGuide(t *testing.T) {
-	newGuide(t, "curl.md", "curl", "--version").follow(t, "", "")
+	newGuide(t, "clients/curl.md", "curl", "--version").follow(t, "", "")
 }
 
 // guide is a page of the manual for another language, and the directory in which its reader works.

@@ -66,7 +66,7 @@ func (s guideShell) run(script string, args ...string) string {
 // importKey follows move-signing-key.md until the service has its key and its credentials.
 func (s guideShell) importKey(node *apitest.Node) {
 	node.WrappingKey(s.t)
-	page := string(fixture.ReadFile(s.t, "../../../docs/move-signing-key.md"))
+	page := string(fixture.ReadFile(s.t, "../../../docs/jwt/move-signing-key.md"))
 	setup, _, _ := strings.Cut(page, "## Step 3")
 	s.run(commandsOf(setup))
 }

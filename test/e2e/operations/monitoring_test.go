@@ -90,7 +90,7 @@ func TestMonitoring(t *testing.T) {
 	}
 	for _, name := range names {
 		if strings.HasPrefix(name, "signet_kube_") { // another program, with a page of its own
-			if !strings.Contains(string(fixture.ReadFile(t, "../../../docs/control-plane.md")), "`"+name) {
+			if !strings.Contains(string(fixture.ReadFile(t, "../../../docs/operate/control-plane.md")), "`"+name) {
 				t.Errorf("control-plane.md lacks %s", name)
 			}
 		} else if !strings.Contains(page, "| `"+name+"` |") && !isRaftLibraryMetric(name) {

@@ -81,7 +81,7 @@ func TestSigningPrograms(t *testing.T) {
 
 	for _, language := range languages {
 		t.Run(language.name, func(t *testing.T) {
-			g := newGuide(t, "sign-jwts.md", "openssl", "version")
+			g := newGuide(t, "jwt/sign-jwts.md", "openssl", "version")
 			apitest.Needs(t, language.needs...)
 			p := startSigningProgram(t, g, language)
 

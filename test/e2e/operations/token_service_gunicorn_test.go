@@ -23,7 +23,7 @@ import (
 // forked workers. One PyJWKClient verifies every token, through expired logins, a rotation, a killed leader, and a
 // compromise.
 func TestTokenServiceUnderGunicorn(t *testing.T) {
-	g := newGuide(t, "move-signing-key.md", "/usr/bin/python3", "-c", "import jwt")
+	g := newGuide(t, "jwt/move-signing-key.md", "/usr/bin/python3", "-c", "import jwt")
 	apitest.Needs(t, "gunicorn", "nginx", "openssl", "curl", "jq")
 	fixture.WriteFile(t, filepath.Join(g.dir, "sign_jwt.py"), fixture.ReadFile(t, tokenServiceExamples+"/sign_jwt.py"))
 

@@ -16,7 +16,7 @@ import (
 // TestGoTokenServices runs the Go programs of sign-jwts.md on a cluster. PyJWT verifies the tokens of the key sets
 // across a rotation, revoked logins, a killed leader, and a compromise.
 func TestGoTokenServices(t *testing.T) {
-	g := newGuide(t, "sign-jwts.md", "/usr/bin/python3", "-c", "import jwt")
+	g := newGuide(t, "jwt/sign-jwts.md", "/usr/bin/python3", "-c", "import jwt")
 	apitest.Needs(t, "openssl", "curl")
 	binaries := buildGoExamples(t, g)
 

@@ -18,7 +18,7 @@ import (
 )
 
 // A node renews its transit seal token and warns if the token will expire. A second Signet server
-// acts as the external KMS. It issues a periodic token, as in docs/auto-unseal.md, and a token with
+// acts as the external KMS. It issues a periodic token, as in docs/operate/auto-unseal.md, and a token with
 // a maximum TTL.
 func TestSealTokenLifetime(t *testing.T) {
 	t.Parallel()

@@ -21,7 +21,7 @@ import (
 // approvalGuideBlock returns the first code block of the approval guide that contains the words.
 func approvalGuideBlock(t *testing.T, words string) string {
 	t.Helper()
-	return guideBlock(t, "approvals.md", words)
+	return guideBlock(t, "signing/approvals.md", words)
 }
 
 // guideBlock returns the first code block of a page of the manual that contains the words.

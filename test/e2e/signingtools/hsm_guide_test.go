@@ -23,7 +23,7 @@ import (
 
 const bootImages = "/usr/lib/systemd/boot/efi/systemd-boot*.efi"
 
-// hsmGuide is a cluster on which a test follows docs/hsm-keys.md.
+// hsmGuide is a cluster on which a test follows docs/keys/hsm-keys.md.
 type hsmGuide struct {
 	*testing.T
 	cluster *apitest.Cluster
@@ -85,7 +85,7 @@ func TestHSMGuide(t *testing.T) {
 	g.createAndCompromiseIssuer()
 }
 
-func (g *hsmGuide) block(words string) string { return guideBlock(g.T, "hsm-keys.md", words) }
+func (g *hsmGuide) block(words string) string { return guideBlock(g.T, "keys/hsm-keys.md", words) }
 
 // startHSMGuide follows steps 1 to 3.
 func startHSMGuide(t *testing.T) *hsmGuide {
@@ -304,7 +304,7 @@ func (g *hsmGuide) rotateWithApproval() {
 
 	g.keeper.fails("--next-kid", "signet key import-version release --device hsm --device-key signet-release-2")
 
-	g.keeper.write("rotate.sh", guideBlock(g.T, "hsm-reference.md", "--next-kid"))
+	g.keeper.write("rotate.sh", guideBlock(g.T, "keys/hsm-reference.md", "--next-kid"))
 	g.approve(g.keeper.start(waiting, "bash -euo pipefail rotate.sh"))
 	g.wantText(g.keeper.run("signet key read release"), "signet-release-2")
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// TestNginx uses the configuration in docs/nginx-tls.md, with unprivileged workers.
+// TestNginx uses the configuration in docs/signing/nginx-tls.md, with unprivileged workers.
 func TestNginx(t *testing.T) {
 	needsRoot(t)
 	apitest.Needs(t, "nginx", engine)
@@ -84,7 +84,7 @@ func testNginx(t *testing.T, keyType string) {
 }
 
 func (h *host) startNginx(address string) *process {
-	guide, err := os.ReadFile("../../../docs/nginx-tls.md")
+	guide, err := os.ReadFile("../../../docs/signing/nginx-tls.md")
 	apitest.NoError(h.T, err)
 	local := strings.NewReplacer(apitest.InstalledModule, apitest.Module(h.T), "/etc/nginx", h.dir, "443", address)
 	block := func(language string) string {

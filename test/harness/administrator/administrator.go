@@ -19,7 +19,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/daemon"
 )
 
-// loginTTL is how long docs/single-sign-on.md lets an administrator stay logged in.
+// loginTTL is how long docs/access/single-sign-on.md lets an administrator stay logged in.
 const loginTTL = 8 * time.Hour
 
 // LogInScript installs the roles from the file $ROLES, and stores an administrator's login in $HOME. It needs a root

@@ -1,6 +1,6 @@
 //go:build slow
 
-// Package partners tests the recipes of docs/partners.md with other people's programs.
+// Package partners tests the recipes of docs/jwt/partners.md with other people's programs.
 package partners
 
 import (
@@ -34,7 +34,7 @@ var commandBlock = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```"
 
 func TestRecipes(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/partners.md")
+	page, err := os.ReadFile("../../../docs/jwt/partners.md")
 	must(t, err)
 	script := ""
 	for _, block := range commandBlock.FindAllStringSubmatch(string(page), -1) {

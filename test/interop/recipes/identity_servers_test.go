@@ -25,7 +25,7 @@ import (
 	"github.com/signet-kms/signet/test/harness/poll"
 )
 
-// These tests follow docs/dex-and-oidc-provider.md with the real programs behind vault proxy.
+// These tests follow docs/jwt/dex-and-oidc-provider.md with the real programs behind vault proxy.
 
 func TestOIDCProvider(t *testing.T) {
 	t.Parallel()
@@ -101,7 +101,7 @@ type proxyGuide struct {
 }
 
 func startProxyGuide(t *testing.T, dir string) proxyGuide {
-	page, err := os.ReadFile("../../../docs/dex-and-oidc-provider.md")
+	page, err := os.ReadFile("../../../docs/jwt/dex-and-oidc-provider.md")
 	must(t, err)
 	binary, err := daemon.Binary()
 	must(t, err)

@@ -136,7 +136,7 @@ func loginSteps(t *testing.T, id *identities) []step {
 }
 
 // loginDifferences maps "STEP: FIELD", as a pattern of path.Match, to the words of
-// docs/vault-compatibility.md that give the reason.
+// docs/upgrade/vault-compatibility.md that give the reason.
 func loginDifferences() map[string]string {
 	return map[string]string{
 		"*: auth.entity_id":                              "entities, aliases and groups",
@@ -162,7 +162,7 @@ func loginDifferences() map[string]string {
 func compareLogins(t *testing.T, id *identities) {
 	root, err := daemon.ModuleRoot()
 	must(t, err)
-	page, err := os.ReadFile(filepath.Join(root, "docs", "vault-compatibility.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "upgrade", "vault-compatibility.md"))
 	must(t, err)
 	signet, vault, unused := id.start(t, "signet"), id.start(t, "vault"), loginDifferences()
 	for _, st := range loginSteps(t, id) {

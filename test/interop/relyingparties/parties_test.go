@@ -22,7 +22,7 @@ import (
 )
 
 // Unmodified relying parties know the issuer only by its URL, and have the settings that
-// docs/relying-parties.md gives. The subtests run in turn, since they count the balancer's requests.
+// docs/oauth/relying-parties.md gives. The subtests run in turn, since they count the balancer's requests.
 func TestRelyingParties(t *testing.T) {
 	t.Parallel()
 	s := startSite(t)
@@ -190,7 +190,7 @@ func (s *site) testChangeOfAlgorithm(t *testing.T) {
 		t.Errorf("kube-apiserver takes bob for %v", user)
 	}
 
-	// oauth2-proxy and go-oidc read the list of algorithms only once, as docs/relying-parties.md warns.
+	// oauth2-proxy and go-oidc read the list of algorithms only once, as docs/oauth/relying-parties.md warns.
 	v := newVisitor(t, s.front.Client().Transport)
 	if r := s.logInAtProxy(v, staleProxy); !strings.Contains(r.text, "unexpected signature algorithm") {
 		t.Errorf("an oauth2-proxy that was started before answers %s: %s", r.Status, r.text)

@@ -90,7 +90,7 @@ func TestKeyTypesAreImportedInTheRightForm(t *testing.T) {
 
 func TestKeyTypesAreInTheManual(t *testing.T) {
 	t.Parallel()
-	_, section, _ := strings.Cut(read(t, "docs/keys.md"), "\n## Types\n")
+	_, section, _ := strings.Cut(read(t, "docs/keys/keys.md"), "\n## Types\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 
 	var listed []string
@@ -105,12 +105,12 @@ func TestKeyTypesAreInTheManual(t *testing.T) {
 		for _, name := range captures("`(.+?)`", cells[1]) {
 			listed = append(listed, name)
 			if want := keystate.KeyType(name).Signs(); signs != want {
-				t.Errorf("docs/keys.md: for %s, Signs is %t, want %t", name, signs, want)
+				t.Errorf("docs/keys/keys.md: for %s, Signs is %t, want %t", name, signs, want)
 			}
 			if want := keystate.KeyType(name).Encrypts(); encrypts != want {
-				t.Errorf("docs/keys.md: for %s, Encrypts is %t, want %t", name, encrypts, want)
+				t.Errorf("docs/keys/keys.md: for %s, Encrypts is %t, want %t", name, encrypts, want)
 			}
 		}
 	}
-	wantEveryType(t, "the table of types in docs/keys.md", listed)
+	wantEveryType(t, "the table of types in docs/keys/keys.md", listed)
 }

@@ -13,8 +13,8 @@ import (
 func TestGuidesQuoteTheProxyAndGatewayFiles(t *testing.T) {
 	t.Parallel()
 	root := os.DirFS("../../..")
-	guides := read(t, root, "docs/gateways.md") + read(t, root, "docs/proxy.md") +
-		read(t, root, "docs/audit-shipping.md")
+	guides := read(t, root, "docs/jwt/gateways.md") + read(t, root, "docs/operate/proxy.md") +
+		read(t, root, "docs/security/audit-shipping.md")
 	onlyNamed := []string{"deploy/gateway/haproxy.cfg", "deploy/gateway/signet.lua"}
 
 	for _, name := range slices.Concat(glob(t, root, "deploy/gateway/*"), glob(t, root, "deploy/proxy/*")) {

@@ -26,12 +26,19 @@ var (
 	// mention matches docs/page.md#anchor and "Heading" in docs/page.md. Either may have a part that a program fills in.
 	mention = regexp.MustCompile(`(?:"([^"\\]+)\\?"\s+in\s+|[^\w/-]|/doc/signet/|\.\./)` +
 		`(docs/[\w/%${}-]+\.md(?:#[\w%${}-]*)?)`)
-	// pageLink matches a Markdown link in the source of a generated page. It is relative to docs/.
+	// pageLink matches a Markdown link in the source of a generated page. It is relative to docs/, or to the
+	// folder in generatedInto.
 	pageLink = regexp.MustCompile(`\]\(([\w/-]+\.md(?:#[\w-]+)?)\)`)
 	// exampleMention matches a relative path in an example's comment.
 	exampleMention = regexp.MustCompile(` (\.\./[\w./-]+\.md(?:#[\w-]+)?)`)
 	alarmName      = regexp.MustCompile(`\{alarm="(\w+)"\}`)
 )
+
+// generatedInto maps a source file to the folder of the page that its text is copied to.
+var generatedInto = map[string]string{
+	"kms/state/feature/levels.go":         "upgrade",
+	"scripts/support/benchmark/page.tmpl": "operate",
+}
 
 // slug returns the anchor that GitHub gives a heading.
 func slug(title string) string {
@@ -121,7 +128,7 @@ func problems(t *testing.T, root fs.FS) (found []string) {
 			}
 		case !strings.HasSuffix(name, "_test.go"):
 			for _, m := range pageLink.FindAllStringSubmatch(text, -1) {
-				check("docs/" + m[1])
+				check(path.Join("docs", generatedInto[name], m[1]))
 			}
 		}
 	}

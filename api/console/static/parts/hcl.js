@@ -1,4 +1,4 @@
-// Writes a block of a file for `signet apply` (docs/apply.md).
+// Writes a block of a file for `signet apply` (docs/access/apply.md).
 import { isObject } from "../jose/json.js";
 
 const named = { "\n": "\\n", "\r": "\\r", "\t": "\\t", '"': '\\"', "\\": "\\\\" };

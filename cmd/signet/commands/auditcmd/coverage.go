@@ -22,7 +22,7 @@ func problemsOf(n wire.AuditNode) (problems []string) {
 		problems = append(problems, fmt.Sprintf("node %s did not respond: %s", n.Node, cmp.Or(reason, verdict.Why(n.Why))))
 	}
 	for _, g := range n.Gaps {
-		remedy := "look for them in a sink or a backup, and see docs/audit-search.md#is-anything-missing"
+		remedy := "look for them in a sink or a backup, and see docs/security/audit-search.md#is-anything-missing"
 		if g.Cause == "pruned" {
 			remedy = "use --since with a time after " + cli.Cell(cmp.Or(g.Latest, n.Oldest))
 		} else if g.Cause == keyusage.CauseLost {

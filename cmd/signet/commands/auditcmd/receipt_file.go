@@ -17,7 +17,7 @@ import (
 )
 
 const checksumAdvice = "to get a receipt for such a file, sign a checksum file; " +
-	"see docs/audit-proof.md#sign-a-checksum-file"
+	"see docs/security/audit-proof.md#sign-a-checksum-file"
 
 // fileCheck compares receipts with the files that --file and --signature-file name.
 type fileCheck struct {

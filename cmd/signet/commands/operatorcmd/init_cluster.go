@@ -21,12 +21,12 @@ const (
 	formPollInterval = 200 * time.Millisecond
 	formQuietPeriod  = 5 * time.Second // after which a wait is explained
 
-	recoveryHint = "to add nodes to the initialized cluster, see docs/cluster.md#if-a-node-did-not-join"
+	recoveryHint = "to add nodes to the initialized cluster, see docs/operate/cluster.md#if-a-node-did-not-join"
 )
 
 var errAllNodesWithPGP = cli.UsageError(
 	"--all-nodes can't be combined with PGP keys, because it has to use the shares and the root token",
-	"use --join-nodes instead, as in docs/cluster.md")
+	"use --join-nodes instead, as in docs/operate/cluster.md")
 
 // newCluster is the nodes that "init --all-nodes" joins and unseals. It sends the requests that an operator would
 // send with "raft join-token", "raft join", and "unseal", so the servers trust it no more than those commands.
@@ -193,7 +193,7 @@ func unfinished(node newNode, err error) error {
 		cli.WithPrefix("the cluster is initialized, but node "+cli.Printable(node.id)+" isn't ready", err),
 		"save the shares and the root token, and don't initialize another node",
 		"check that the nodes can reach each other's cluster ports",
-		"then finish as in docs/cluster.md#if-a-node-did-not-join")
+		"then finish as in docs/operate/cluster.md#if-a-node-did-not-join")
 }
 
 func (nc *newCluster) join(ctx context.Context, node newNode) error {

@@ -83,7 +83,7 @@ func (m rekeyCeremony) handOut(ctx context.Context, s wire.RekeyStatus) error {
 	}
 	table := func(w io.Writer) error { return writeShares(w, label, shares) }
 	if s.Result != nil || s.Verification == wire.VerifyNone { // another client started this rekey, without verification
-		if err := m.c.PrintOnce(s, table, "do not seal or restart any node: see \"All shares are lost\" in docs/shares-and-root-token.md"); err != nil {
+		if err := m.c.PrintOnce(s, table, "do not seal or restart any node: see \"All shares are lost\" in docs/operate/shares-and-root-token.md"); err != nil {
 			return err
 		}
 		if s.Result == nil {

@@ -157,7 +157,7 @@ func warnOfMovedNodes(c *cli.Env, nodes ...status) {
 
 	if moved {
 		c.Note("if the nodes have only moved and none is lost, you don't need a recovery; list their current API " +
-			"addresses in retry_join on each node, and see docs/restart.md")
+			"addresses in retry_join on each node, and see docs/operate/restart.md")
 	}
 }
 
@@ -201,7 +201,7 @@ func (s status) timeAhead() string {
 	if s.Health.TimeWarning == "" {
 		return ""
 	}
-	return "warning: " + cli.Printable(s.Health.TimeWarning) + "; check the clocks, and then see docs/repair-time.md"
+	return "warning: " + cli.Printable(s.Health.TimeWarning) + "; check the clocks, and then see docs/recover/repair-time.md"
 }
 
 // adoption describes how far the hash tree has taken in the node's earlier audit records, or returns "".

@@ -179,7 +179,7 @@ the command prints a warning, and those secrets may remain until you restart the
 node yourself. A development node never restarts.
 
 A sealed node still has its TLS keys, its auto-unseal credentials, and any
-tokens that clients keep sending to it. See docs/threat-model.md#keys-in-memory.`,
+tokens that clients keep sending to it. See docs/security/threat-model.md#keys-in-memory.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()

@@ -103,7 +103,7 @@ func chooseTime(c *cli.Env, f *operatorcmd.RestoreFlags, r *snapshot.DisasterRes
 
 	if ahead != 0 {
 		c.Note(fmt.Sprintf("warning: the restored cluster's time will be %s ahead of this machine's clock; if the "+
-			"clock is right, add --reset-time, as docs/repair-time.md describes", ahead))
+			"clock is right, add --reset-time, as docs/recover/repair-time.md describes", ahead))
 	}
 	return nil
 }

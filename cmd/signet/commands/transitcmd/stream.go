@@ -14,7 +14,7 @@ import (
 
 // A stream is a line of text, followed by Tink's AES-GCM-HKDF streaming AEAD. The line has the format's name and
 // version, and the data key as a transit ciphertext. Only name and version are associated data, so that a rewrap can
-// replace the ciphertext; another data key fails at the first segment. docs/large-files.md describes both versions.
+// replace the ciphertext; another data key fails at the first segment. docs/keys/large-files.md describes both versions.
 const (
 	streamName    = "signet-stream-"
 	streamV1      = streamName + "v1" // is read and rewrapped, but never created; see binding

@@ -110,7 +110,7 @@ func insteadOf(block, name string) string {
 	// Each row has patterns for BLOCK.NAME, where the top level has no BLOCK.
 	for _, row := range [][2]string{
 		{".storage .backend .ha_storage .ha_backend", "Signet always uses Raft storage. Remove this block, set data_dir (its path) and node_id at the top level, " +
-			"and move its retry_join blocks into raft { … }. Vault's data cannot be opened: see docs/coming-from-vault.md"},
+			"and move its retry_join blocks into raft { … }. Vault's data cannot be opened: see docs/upgrade/coming-from-vault.md"},
 		{".path raft.path", "write data_dir at the top level"},
 		{"*.disable_mlock", "Signet locks its memory if it has permission, and otherwise logs a warning" + remove},
 		{"*.telemetry *.unauthenticated_metrics_access", "Prometheus metrics are always at /v1/sys/metrics, and unauthenticated_metrics = true at the top level serves them without a token" + remove},
@@ -127,7 +127,7 @@ func insteadOf(block, name string) string {
 		{".enable_multiseal seal.priority", "you can use up to three seal blocks without this setting" + remove},
 		{".kms_library", "to sign with keys in an HSM, add a device block; see docs/configuration.md#devices"},
 		{"device.lib* device.module device.slot device.token* device.pin*", "pass --module, --token, and --pin-file to signet-seal-pkcs11 in command instead"},
-		{"seal.disabled", "to stop using a seal, see docs/auto-unseal.md"},
+		{"seal.disabled", "to stop using a seal, see docs/operate/auto-unseal.md"},
 		{"*.tls_skip_verify", "certificates are always verified; configure the CA's certificate file instead"},
 		{"listener.tls_m??_version listener.tls_cipher_suites listener.tls_prefer_*", "the listener offers TLS 1.2 and 1.3 with Go's cipher suites" + remove},
 		{"raft.autopilot*", "set it in the running cluster, with signet operator raft autopilot"},

@@ -110,7 +110,7 @@ func (c *Config) newSeal(b *sealConfig) (seal.Wrapper, error) {
 		w, err := c.newTransit(b, timeout)
 		return w, errors.Join(timeoutErr, err)
 	}
-	return nil, fieldErrorf("seal", "type %q is unknown; use shamir, transit or exec, which reaches a cloud KMS or an HSM through a command: see docs/auto-unseal.md", b.Kind)
+	return nil, fieldErrorf("seal", "type %q is unknown; use shamir, transit or exec, which reaches a cloud KMS or an HSM through a command: see docs/operate/auto-unseal.md", b.Kind)
 }
 
 func (c *Config) newTransit(b *sealConfig, timeout time.Duration) (seal.Wrapper, error) {

@@ -43,7 +43,7 @@ func TestDiscoveryURLWithAQuery(t *testing.T) {
 	m.wantRejected(err, "oidc_discovery_url", "full URL")
 }
 
-// The role is the one in docs/login-ci.md, and the tokens have the shape of aws sts get-web-identity-token.
+// The role is the one in docs/access/login-ci.md, and the tokens have the shape of aws sts get-web-identity-token.
 func TestLoginFromAWS(t *testing.T) {
 	const arn = "arn:aws:iam::123456789012:role/release"
 	const orgClaim = "/https:~1~1sts.amazonaws.com~1/org_id"

@@ -1,4 +1,4 @@
-"""Verifies the tokens of docs/partners.md with PyJWT, and compares them with what each partner asks for.
+"""Verifies the tokens of docs/jwt/partners.md with PyJWT, and compares them with what each partner asks for.
 
 It runs in the directory of the page's commands, which has each token in a file named after its variable. Keys
 come from the partner's own file, or from what was registered with the partner. The arguments are the Unix

@@ -1,4 +1,4 @@
-# The script of docs/coming-from-vault.md, taken from that page. It copies two mounts from a real Vault,
+# The script of docs/upgrade/coming-from-vault.md, taken from that page. It copies two mounts from a real Vault,
 # whose address is SOURCE_ADDR, to the server under test.
 # shellcheck shell=bash source=lib.sh
 . "$(dirname -- "$0")/lib.sh"
@@ -31,7 +31,7 @@ old write auth/ci/role/shop/secret-id/destroy secret_id="$destroyed"
 printf 'shop %s\nshop %s\njob %s' "$lasting" "$destroyed" "$limited" >secret-ids
 
 # shellcheck disable=SC2016 # the backticks are Markdown's
-sed -n '/^```bash$/,/^```$/{/^```/!p;}' "$recipes/../../../../docs/coming-from-vault.md" >move.sh
+sed -n '/^```bash$/,/^```$/{/^```/!p;}' "$recipes/../../../../docs/upgrade/coming-from-vault.md" >move.sh
 export OLD_ADDR=$SOURCE_ADDR OLD_TOKEN=$VAULT_TOKEN NEW_ADDR=$VAULT_ADDR NEW_TOKEN=${ADMIN_TOKEN:-$VAULT_TOKEN}
 move() { env "$@" bash move.sh </dev/null; }
 untouched() { prints '[false,false,2592000]' json '.data | [.exportable, .allow_plaintext_backup, .auto_rotate_period]' old read payments/keys/cards; }

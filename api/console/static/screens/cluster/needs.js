@@ -182,7 +182,7 @@ function* ofThisNode({ node_id: id, reason, subcode, why, time_warning: timeWarn
   }
   if (timeWarning) {
     yield need(NOW, "The cluster's time is ahead of the clocks.",
-      `${capital(timeWarning)}. Check the clocks, and then follow docs/repair-time.md.`,
+      `${capital(timeWarning)}. Check the clocks, and then follow docs/recover/repair-time.md.`,
       { command: atThisNode("status") });
   }
   if (seal?.seal_warning) {

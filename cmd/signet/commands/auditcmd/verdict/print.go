@@ -87,7 +87,7 @@ func (r *Report) Hints(o Options) []string {
 	switch {
 	case slices.ContainsFunc(r.Logs, func(l *Log) bool { return l.Verdict == Contradicted && len(l.Problems)+len(l.Findings) > 0 }),
 		slices.ContainsFunc(r.Since, func(s Since) bool { return s.Result == Fork }):
-		return []string{"keep a copy of that node's audit directory, and find out who could write to it; see \"When something is found\" in docs/audit-proof.md"}
+		return []string{"keep a copy of that node's audit directory, and find out who could write to it; see \"When something is found\" in docs/security/audit-proof.md"}
 	case !o.AcceptAcknowledged && slices.ContainsFunc(r.Logs, func(l *Log) bool { return l.Verdict == Acknowledged }):
 		return []string{"acknowledged findings still fail the verification; to allow them, add --accept-acknowledged"}
 	}

@@ -32,13 +32,13 @@ audit {
   keep_size = {{hcl .}}
 {{- end}}
 
-  # To send the log to a SIEM, see audit-shipping.md.
+  # To send the log to a SIEM, see docs/security/audit-shipping.md.
   # sink "syslog" {
   #   address = "logs.example.com:6514"
   # }
 }
 
-# To unseal without shares after a restart, see auto-unseal.md.
+# To unseal without shares after a restart, see docs/operate/auto-unseal.md.
 # seal "exec" {
 #   name   = "aws/signet"
 #   wrap   = ["/usr/bin/signet-seal-cloud", "wrap", "awskms://alias/signet?region=eu-west-1"]

@@ -1,4 +1,4 @@
-# Runs after the commands of docs/python.md or docs/nodejs.md, while the example's service is listening.
+# Runs after the commands of docs/clients/python.md or docs/clients/nodejs.md, while the example's service is listening.
 # shellcheck shell=bash
 
 # expect STATUS NAME TOKEN

@@ -1,4 +1,4 @@
-"""Checks that the session of docs/python.md stays logged in. It runs after the commands of that page."""
+"""Checks that the session of docs/clients/python.md stays logged in. It runs after the commands of that page."""
 
 import base64
 import multiprocessing

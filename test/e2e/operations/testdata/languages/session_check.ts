@@ -1,4 +1,4 @@
-// Checks that the client of docs/nodejs.md stays logged in. It runs after the commands of that page.
+// Checks that the client of docs/clients/nodejs.md stays logged in. It runs after the commands of that page.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
