@@ -5,9 +5,25 @@ from itertools import count
 from pathlib import Path
 
 from markdown.extensions import toc
+from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.exceptions import PluginError
+from mkdocs.structure.files import File
 
 PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/-]+\.md)\)")
 GENERATED = ("api/", "cli/", "cli.md", "errors.md", "monitoring/metrics.md")
+MOVED_PAGES = Path(__file__).with_name("moved-pages.txt")
+
+# Only a script can keep the URL's fragment, so the refresh is just for browsers that don't run scripts.
+REDIRECT = """<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<title>This page has moved</title>
+<link rel="canonical" href="{url}">
+<script>location.replace("{url}" + location.search + location.hash)</script>
+<noscript><meta http-equiv="refresh" content="0; url={url}"></noscript>
+<p>This page has <a href="{url}">moved</a>.</p>
+</html>
+"""
 
 
 def on_config(config):
@@ -41,6 +57,24 @@ def on_page_markdown(markdown, page, **_):
         page.meta["search"] = {"boost": 0.6}
     # GitHub needs a backslash before a pipe in a table's code span, and Python-Markdown would print it.
     return re.sub(r"(?m)^\|.*", lambda row: re.sub(r"`[^`]*`", unescape_pipes, row[0]), markdown)
+
+
+def on_post_build(config: MkDocsConfig) -> None:
+    """Write a redirect at the former URL of each page that has moved."""
+    for line in MOVED_PAGES.read_text("utf-8").splitlines():
+        if not line or line.startswith("#"):
+            continue
+
+        former, current = (
+            File(page, config.docs_dir, config.site_dir, config.use_directory_urls) for page in line.split()
+        )
+        redirect = Path(former.abs_dest_path)
+        if redirect.exists():
+            raise PluginError(f"can't redirect from {former.src_uri}, because another page has the URL {former.url}")
+
+        # A former URL, such as keys/, can also be the folder of other pages.
+        redirect.parent.mkdir(parents=True, exist_ok=True)
+        redirect.write_text(REDIRECT.format(url=current.url_relative_to(former)), "utf-8")
 
 
 def unescape_pipes(code):
