@@ -10,6 +10,7 @@ from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File
 
 PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/-]+\.md)\)")
+REFERENCE_LIST = re.compile(r"^(?:Reference:|## Reference)\n\n((?:.+\n)+)", re.MULTILINE)
 GENERATED = ("api/", "cli/", "cli.md", "errors.md", "monitoring/metrics.md")
 MOVED_PAGES = Path(__file__).with_name("moved-pages.txt")
 
@@ -49,14 +50,20 @@ def on_config(config):
             config.nav.append({title: pages})
 
 
-def on_page_markdown(markdown, page, **_):
+def on_page_markdown(markdown, page, config, **_):
     """Rank guides first and generated pages last in search results, and read tables as GitHub does."""
     if page.file.src_uri.startswith(GENERATED):
         page.meta["search"] = {"boost": 0.15}
-    elif page.parent and page.parent.title == "Reference":
+    elif page.file.src_uri in reference_pages(Path(config.docs_dir)):
         page.meta["search"] = {"boost": 0.6}
     # GitHub needs a backslash before a pipe in a table's code span, and Python-Markdown would print it.
     return re.sub(r"(?m)^\|.*", lambda row: re.sub(r"`[^`]*`", unescape_pipes, row[0]), markdown)
+
+
+def reference_pages(docs: Path) -> set[str]:
+    """Return the pages that the index lists below a "Reference" label or heading."""
+    lists = REFERENCE_LIST.findall((docs / "README.md").read_text("utf-8"))
+    return {page for _, page in PAGE_LINK.findall("".join(lists))}
 
 
 def on_post_build(config: MkDocsConfig) -> None:
