@@ -9,7 +9,7 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File
 
-PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/-]+\.md)\)")
+PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/.-]+\.md)\)")
 REFERENCE_LIST = re.compile(r"^(?:Reference:|## Reference)\n\n((?:.+\n)+)", re.MULTILINE)
 GENERATED = ("api/", "cli/", "cli.md", "errors.md", "monitoring/metrics.md")
 MOVED_PAGES = Path(__file__).with_name("moved-pages.txt")

@@ -25,7 +25,7 @@ var (
 	notInSlug  = regexp.MustCompile(`[^\pL\pN_ -]`)
 	// mention matches docs/page.md#anchor and "Heading" in docs/page.md. Either may have a part that a program fills in.
 	mention = regexp.MustCompile(`(?:"([^"\\]+)\\?"\s+in\s+|[^\w/-]|/doc/signet/|\.\./)` +
-		`(docs/[\w/%${}-]+\.md(?:#[\w%${}-]*)?)`)
+		`(docs/[\w/%${}.-]+\.md(?:#[\w%${}-]*)?)`)
 	// pageLink matches a Markdown link in the source of a generated page. It is relative to docs/, or to the
 	// folder in generatedInto.
 	pageLink = regexp.MustCompile(`\]\(([\w/-]+\.md(?:#[\w-]+)?)\)`)
@@ -157,6 +157,7 @@ func TestEachKindOfBrokenLinkIsFound(t *testing.T) {
 		{"README.md", "[a](docs/a.md#comment)", "docs/a.md#comment does not exist"},
 		{"docs/api/b.md", "[a](../../LICENSE)", "LICENSE is outside docs/"},
 		{"docs/b.md", "# B", "docs/b.md is not listed"},
+		{"a.go", `"see docs/to-0.1.0.md"`, "docs/to-0.1.0.md does not exist"},
 		{"a.go", `"see docs/b.md"`, "docs/b.md does not exist"},
 		{"a.go", `"see \"Once\" in docs/a.md"`, "docs/a.md#once does not exist"},
 		{"a.go", `"see [a](a.md#once)"`, "docs/a.md#once does not exist"},
