@@ -39,20 +39,22 @@ func TestQuickstart(t *testing.T) {
 		t.Fatalf("%v\n%s\n%s", err, out, stderr.String())
 	}
 	wantInOrder(t, string(out),
-		`(?m)^\d+\. Build$`,
+		`(?m)^\d+\. Build Signet$`,
 		`(?m)^\d+\. Start a node$`,
-		`(?m)^\d+\. Create an ES256 key$`,
+		`(?m)^\d+\. Create an ES256 signing key$`,
 		`(?m)^\d+\. Sign .*a file\.txt \(13 bytes\)\n   vault:v1:M`,
-		`(?m)^\d+\. Verify it, with the public key alone\n.*Verified OK\n.*refused, as it must be$`,
-		`(?m)^\d+\. Find it in the audit log$`,
+		`(?m)^\d+\. Verify the signature .*\n.*Verified OK\n.*rejects the signature`,
+		`(?m)^\d+\. Find the signature in the audit log$`,
 		`(?m)^   operation     transit/sign\n   key           quickstart$`,
-		`(?m)^\d+\. Make an issuer, .*\n   signet issuer create quickstart-issuer .*\n   signet profile write quickstart-issuer access `,
-		`(?m)^\d+\. Issue a token, .*\n   signet jwt sign quickstart-issuer access .*\n   [\w-]+\.[\w-]+\.[\w-]+\n   for "root" instead: sub: does not match`,
+		`(?m)^\d+\. Encrypt a value, .*\n.*\n.*signet encrypt .*\n   vault:v1:`,
+		`(?m)^   signet key rotate .*\n   signet decrypt .*\n   jane@example\.com$`,
+		`(?m)^\d+\. Create a JWT issuer, .*\n   signet issuer create quickstart-issuer .*\n   signet profile write quickstart-issuer access `,
+		`(?m)^\d+\. Issue a JWT .*\n   signet jwt sign quickstart-issuer access .*\n   [\w-]+\.[\w-]+\.[\w-]+\n.*"root":\n   sub: does not match`,
 		`(?m)^   operation     jwt/sign\n   profile       access\n   jti           [\w-]{22}\n   outcome       ok$`,
-		`(?m)^\d+\. Verify it, with the issuer's published keys alone\n   checked by go-jose, from http://127\.0\.0\.1:\d+/issuers/quickstart-issuer/jwks\.json\n`+
-			`   accepted: ES256, sub "user:1", until 20.*Z\n   the same token as one for another audience: refused, as it must be$`,
-		`(?m)^\d+\. Prove that the signature is on record, .*\n(   signet audit .*\n){3}   valid +yes\n(.*\n)+   the same receipt .*: refused, as it must be$`,
-		`(?m)^Done\. The node is stopped, and nothing is left of it\.\n$`,
+		`(?m)^\d+\. Verify the JWT .*\n.*go-jose .* http://127\.0\.0\.1:\d+/issuers/quickstart-issuer/jwks\.json\n`+
+			`   accepted: ES256, sub "user:1", until 20.*Z\n.*another audience rejects`,
+		`(?m)^\d+\. Get a receipt .*\n(   signet audit .*\n){3}   valid +yes\n(.*\n)+.*fails if the receipt is modified`,
+		`(?m)^Done\. Stopping the node and deleting its files\.\n$`,
 	)
 	wantEmpty(t, temporary)
 }
