@@ -9,4 +9,6 @@
 // matches its checksum. Only a node with the barrier key can authenticate the checksums themselves.
 //
 // Start reading at Meta and TombstonesContent.
+//
+// kms/snapshot/DESIGN.md explains the trade-offs.
 package backup

@@ -7,6 +7,6 @@
 // Invariant: a share counts only for the ceremony whose nonce came with it, and only once its audit
 // record is durable.
 //
-// Start reading at [Service.SubmitRootShare], then [Service.SubmitOldShare]. DESIGN.md explains the
-// trade-offs.
+// Start reading at [Service.SubmitRootShare], then [Service.SubmitOldShare]. "Ceremonies" in
+// kms/sealing/DESIGN.md explains the trade-offs.
 package ceremony

@@ -6,5 +6,5 @@
 // or holds more than the log has. Tiles that give no proof are no finding.
 //
 // Start reading at [Service.Run]. submit.go has one exchange with one witness, and files.go what is
-// kept on disk. DESIGN.md has the reasons.
+// kept on disk. "Outside witnesses" in ../checkpoint/DESIGN.md has the reasons.
 package cosign

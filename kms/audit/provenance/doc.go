@@ -7,5 +7,5 @@
 // that was hashed into a tree as it was written. The second needs every record of the time to have been
 // read and compared with its tree. All else is "unknown", with a doubt that says why.
 //
-// Start reading at [Service.Status], and see DESIGN.md.
+// Start reading at [Service.Status], and see "Proving whether Signet issued a JWT" in ../checkpoint/DESIGN.md.
 package provenance

@@ -6,6 +6,6 @@
 // Invariant: a rekey takes effect with one log entry, so at every log index exactly one set of
 // shares is valid. The work after that entry is derived from the state and resumes after a crash.
 //
-// Start reading at [Service.Switch], then [Service.Run]. kms/ceremony/DESIGN.md explains the
+// Start reading at [Service.Switch], then [Service.Run]. kms/sealing/DESIGN.md explains the
 // trade-offs.
 package rootkey

@@ -2,4 +2,6 @@
 // secret IDs, applications, policies and rate limits. It stores only hashes of credentials, and evaluates no policy.
 //
 // Start with table.go, then command_token.go.
+//
+// kms/auth/DESIGN.md explains the trade-offs.
 package authstate

@@ -6,5 +6,5 @@
 // Its invariants are that a generation has exactly one successor, and that a family that has ended
 // never comes back.
 //
-// Start reading at [Issuer.Turn]. DESIGN.md explains the trade-offs.
+// Start reading at [Issuer.Turn]. kms/oauth/DESIGN.md explains the trade-offs.
 package grant

@@ -8,4 +8,6 @@
 // revoke fewer tokens.
 //
 // Start with table.go for the layout, then lookup.go.
+//
+// kms/jwt/DESIGN.md explains the trade-offs.
 package revocation
