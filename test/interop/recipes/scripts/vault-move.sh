@@ -1,5 +1,5 @@
-# The script of docs/upgrade/coming-from-vault.md, taken from that page. It copies two mounts from a real Vault,
-# whose address is SOURCE_ADDR, to the server under test.
+# Runs deploy/vault/migrate.sh, which copies two mounts from a real Vault, whose address is SOURCE_ADDR, to the server
+# under test.
 # shellcheck shell=bash source=lib.sh
 . "$(dirname -- "$0")/lib.sh"
 
@@ -28,14 +28,33 @@ limited=$(old write -field=secret_id auth/ci/role/job/secret-id ttl=1h num_uses=
 destroyed=$(old write -field=secret_id -f auth/ci/role/shop/secret-id)
 old write auth/ci/login role_id="$job" secret_id="$limited"
 old write auth/ci/role/shop/secret-id/destroy secret_id="$destroyed"
-printf 'shop %s\nshop %s\njob %s' "$lasting" "$destroyed" "$limited" >secret-ids
+printf 'shop %s\r\nshop %s\njob %s' "$lasting" "$destroyed" "$limited" >secret-ids
 
-# shellcheck disable=SC2016 # the backticks are Markdown's
-sed -n '/^```bash$/,/^```$/{/^```/!p;}' "$recipes/../../../../docs/upgrade/coming-from-vault.md" >move.sh
+migrate=$recipes/../../../../deploy/vault/migrate.sh
 export OLD_ADDR=$SOURCE_ADDR OLD_TOKEN=$VAULT_TOKEN NEW_ADDR=$VAULT_ADDR NEW_TOKEN=${ADMIN_TOKEN:-$VAULT_TOKEN}
-move() { env "$@" bash move.sh </dev/null; }
+move() { env "$@" "$migrate" </dev/null; }
 untouched() { prints '[false,false,2592000]' json '.data | [.exportable, .allow_plaintext_backup, .auto_rotate_period]' old read payments/keys/cards; }
 payments=(MOUNT=payments AUTH=ci POLICIES='checkout refunds')
+
+# Wrong settings stop the script before it creates anything.
+shows '^usage: migrate.sh' "$migrate" --help
+refused 'not from arguments' env "${payments[@]}" "$migrate" --dry-run
+refused 'OLD_TOKEN is empty' move "${payments[@]}" OLD_TOKEN=
+refused "POLICIES isn't exported" move MOUNT=payments AUTH=ci
+refused 'not a list' move "${payments[@]}" NEW_ADDR="$NEW_ADDR,$NEW_ADDR"
+refused 'the same address' move "${payments[@]}" NEW_ADDR="$OLD_ADDR"
+mkdir empty programs
+refused "can't read the file secret-ids" move --chdir=empty "${payments[@]}"
+ln -s "$BASH" programs/bash
+refused "can't find vault" move "${payments[@]}" PATH="$PWD/programs"
+ln -s "$(command -v vault)" "$(command -v jq)" programs
+refused 'GNU date' move "${payments[@]}" PATH="$PWD/programs"
+refused "can't read sys/mounts/paymnets in Vault" move "${payments[@]}" MOUNT=paymnets
+refused 'AUTH must name a mount of the type approle' move "${payments[@]}" AUTH=token
+refused "cards, which isn't below payments/keys" move "${payments[@]}" SKIP=cards
+refused "keys/crads, which doesn't exist" move "${payments[@]}" SKIP=payments/keys/crads
+refused "can't read sys/mounts in Signet" move "${payments[@]}" NEW_TOKEN=wrong
+prints false json 'has("payments/")' vault secrets list
 
 # One run names all that Signet cannot take, and changes nothing in Vault.
 if [[ $SERVER == signet ]]; then
@@ -48,18 +67,21 @@ if [[ $SERVER == signet ]]; then
 	vault policy write taken - <<<'path "b" { capabilities = ["read"] }'
 	old write auth/ci/role/shop/custom-secret-id secret_id=short
 	cp secret-ids secret-ids.good
-	printf '\nshop short\n' >>secret-ids
+	printf '\nshop short\nwithout-role\n' >>secret-ids
 	old policy write mover - <<'EOF'
 path "*" { capabilities = ["create", "read", "update", "list", "sudo"] }
 path "payments/backup/receipts" { capabilities = ["deny"] }
 EOF
 	mover=$(old token create -field=token -policy=mover)
-	if move "${payments[@]}" OLD_TOKEN="$mover" POLICIES='team/app taken checkout' 2>problems; then wrong 'the move succeeded'; fi
+	# The user's VAULT_FORMAT must not keep the script from seeing that a policy exists.
+	if move "${payments[@]}" OLD_TOKEN="$mover" POLICIES='team/app taken checkout' VAULT_FORMAT=json 2>problems; then
+		wrong 'the move succeeded'
+	fi
 	for problem in 'keys/_legacy: its name' 'keys/three: its RSA exponent' 'role/_old:' 'policy team/app:' 'policy taken:' \
-		'role/shop: .* secret id' 'backup/receipts: .* lacks read'; do
+		'line 4 of secret-ids: Signet rejected' 'line 5 of secret-ids: it must have' 'backup/receipts: .* lacks read'; do
 		shows "^cannot move .*$problem" cat problems
 	done
-	prints 7 grep -c '^cannot move' problems
+	prints 8 grep -c '^cannot move' problems
 	shows '"b"' vault policy read taken
 	untouched
 	mv secret-ids.good secret-ids
@@ -67,7 +89,7 @@ EOF
 fi
 
 # At a terminal, a person can stop before the keys become exportable.
-refused 'exportable in Vault, permanently.*: cards receipts' env "${payments[@]}" script -qec 'bash move.sh' /dev/null <<<no
+refused 'exportable in Vault, permanently.*: cards receipts' env "${payments[@]}" script -qec "${migrate@Q}" /dev/null <<<no
 untouched
 
 move "${payments[@]}"
@@ -100,7 +122,7 @@ old secrets enable transit
 old auth enable approle
 old write transit/keys/cards derived=true convergent_encryption=true
 old write transit/keys/rsa type=rsa-2048
-move MOUNT=transit AUTH=approle POLICIES=
+move MOUNT=transit/ AUTH=approle/ POLICIES=
 prints 0 json .data.auto_rotate_period vault read transit/keys/cards
 
 # A key that each server has made by itself is noticed in time.
@@ -112,4 +134,6 @@ prints false json .data.exportable old read transit/keys/both
 # A mount that somebody else made is not filled.
 old secrets enable -path=theirs transit
 vault secrets enable -path=theirs transit
-refused 'already in use' move MOUNT=theirs AUTH=approle POLICIES=
+if move MOUNT=theirs AUTH=approle POLICIES= 2>problems; then wrong 'the move succeeded'; fi
+shows 'already in use' cat problems
+shows 'stopped while creating the mounts' cat problems
