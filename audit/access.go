@@ -56,7 +56,7 @@ func (d *directory) applyAccess(active *os.File, segments []segment, logger hclo
 	}
 	failed := setAccess(d.self, info.Mode()|directoryMode(d.mode), d.gid)
 	for _, s := range segments {
-		for _, name := range s.files {
+		for _, name := range s.names() {
 			f, err := d.openRegular(name, os.O_RDONLY)
 			if err == nil {
 				err = errors.Join(d.setAccess(f), f.Close())

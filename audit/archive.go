@@ -31,28 +31,30 @@ type archiver struct {
 	events *events
 	cancel context.CancelFunc
 	done   chan struct{}
-	allow  atomic.Pointer[func(last uint64) bool] // see Log.BeforePruning
+
+	announcer atomic.Pointer[Announcer]
+	retention atomic.Pointer[Retention]
 
 	// Shared by the readers of the log.
-	layouts layoutCache
-	pacer   pacer
-	pruned  pruneMark
-	rounds  atomic.Uint64 // see Log.ArchiveRounds
+	segments *segmentList
+	layouts  layoutCache
+	pacer    pacer
+	pruned   pruneMark
+	rounds   atomic.Uint64 // see Log.ArchiveRounds
 
 	mu       sync.Mutex
-	active   uint64         // first seq of the active segment; earlier segments have been rotated
-	rotated  bool           // a rotation has happened, so archiver.round must run again
+	woken    bool           // archiver.round must run again
 	fresh    []freshSegment // recently rotated segments whose last lines are still in memory
 	totals   archiveTotals
 	badIndex map[uint64]bool // first seqs of the segments whose index may need rebuilding
 
-	working  sync.Mutex           // held while archiver.round runs; guards the fields below
-	checked  map[uint64]time.Time // segment's first seq → time when the segment was last checked
-	damaged  map[uint64]bool      // segment's first seq → whether the segment failed its last check
-	clock    steadyClock
-	short    bool   // the low-space warning has been logged
-	surveyed bool   // all indexes were looked at since the start
-	laidOut  uint64 // first seq of the last segment that layOut has seen
+	working sync.Mutex           // held while archiver.round runs; guards the fields below
+	checked map[uint64]time.Time // segment's first seq → time when the segment was last checked
+	damaged map[uint64]bool      // segment's first seq → whether the segment failed its last check
+	clock   steadyClock
+	short   bool   // the low-space warning has been logged
+	dueTo   uint64 // the segments up to this seq wait to be pruned, so they get no new index
+	laidOut uint64 // first seq of the last segment that layOut has seen
 }
 
 // archiveTotals holds statistics about the rotated segments. archiver.round updates them.
@@ -64,19 +66,19 @@ type archiveTotals struct {
 }
 
 func newArchiver(l *Log, f *file) *archiver {
-	return &archiver{
-		log: l, o: f.o, dir: f.dir, events: &f.events, done: make(chan struct{}), active: f.end.segment, rotated: true,
+	a := &archiver{
+		log: l, o: f.o, dir: f.dir, events: &f.events, done: make(chan struct{}), segments: f.segments, woken: true,
 		checked: map[uint64]time.Time{}, damaged: map[uint64]bool{}, badIndex: map[uint64]bool{},
 		pruned: pruneMark{unread: f.end.seq},
 	}
+	a.retention.Store(&Retention{KeepSize: f.o.KeepSize, KeepFor: f.o.KeepFor})
+	return a
 }
 
 func (a *archiver) start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	a.cancel = cancel
-	if segments, err := a.list(); err == nil {
-		a.count(segments)
-	}
+	a.count()
 	go a.run(ctx)
 }
 
@@ -84,6 +86,13 @@ func (a *archiver) start() {
 func (a *archiver) stop() {
 	a.cancel()
 	<-a.done
+}
+
+// wake makes the archiver go over the segments again on its next tick.
+func (a *archiver) wake() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.woken = true
 }
 
 func (a *archiver) run(ctx context.Context) {
@@ -102,8 +111,8 @@ func (a *archiver) run(ctx context.Context) {
 		busy := float64(records-written) > busyRate*time.Since(sampled).Seconds()
 		written, sampled = records, time.Now()
 		a.mu.Lock()
-		rotated := a.rotated
-		a.rotated = false
+		woken := a.woken
+		a.woken = false
 		a.mu.Unlock()
 
 		a.working.Lock()
@@ -113,7 +122,8 @@ func (a *archiver) run(ctx context.Context) {
 		if due {
 			periodic = time.Now()
 		}
-		if ctx.Err() == nil && (due || rotated || settled || deferred && !busy) {
+		resumed := deferred && !busy
+		if ctx.Err() == nil && (due || woken || settled || resumed || a.outgrown()) {
 			deferred = a.round(ctx, busy, due)
 			a.rounds.Add(1)
 		}
@@ -121,63 +131,76 @@ func (a *archiver) run(ctx context.Context) {
 	}
 }
 
-// round compresses and prunes segments, and rechecks one compressed segment if recheck is set. It
-// reports whether compression was deferred because the log is busy.
-func (a *archiver) round(ctx context.Context, busy, recheck bool) (deferred bool) {
+// outgrown reports whether the active segment has used up space that pruning should give back. That can't wait for the
+// next rotation on a small disk. Pruning that is held up or has failed waits for an ordinary round.
+func (a *archiver) outgrown() bool {
+	v := a.log.view()
+	disk, _ := a.dir.space() // an unknown disk counts as one with room
+	waiting := a.dueTo != 0
+
+	return !waiting && len(v.closed) > 0 && v.overDisk(a.log.Retention(), disk) > 0
+}
+
+// round compresses and prunes segments. A periodic round also looks for changes by other programs, and rechecks one
+// compressed segment. It reports whether compression was deferred because the log is busy.
+func (a *archiver) round(ctx context.Context, busy, periodic bool) (deferred bool) {
 	if !a.dir.inPlace() {
 		return false // the directory was moved or removed
 	}
-	segments, err := a.list()
-	if err != nil {
-		a.failed("the audit directory cannot be listed", err)
-		return false
+	if periodic {
+		if err := a.segments.reread(); err != nil {
+			a.failed("the audit directory cannot be listed", err)
+			return false
+		}
 	}
-	a.count(segments)
-	urgent := a.urgent(segments)
-	if deferred = busy && !urgent; !deferred {
-		for i, s := range segments {
+	a.count()
+
+	urgent := a.urgent(a.list())
+	if deferred = busy && !urgent; deferred {
+		a.layOut(ctx)
+	} else {
+		for _, s := range a.list() {
 			if a.uncompressed(s) && ctx.Err() == nil {
-				segments[i] = a.compress(ctx, s)
+				a.compress(ctx, s)
 			}
 		}
-	} else {
-		a.layOut(ctx, segments)
+	}
+
+	a.survey(ctx)
+	if err := a.prune(ctx); err != nil {
+		a.failed("a segment of the audit log could not be pruned", err)
 	}
 	if ctx.Err() != nil {
 		return false
 	}
-	segments = a.prune(slices.DeleteFunc(segments, func(s segment) bool { return s.first == 0 }))
+
 	if !busy {
-		a.rebuildIndex(ctx, segments)
+		a.rebuildIndex(ctx)
 	}
-	if recheck && !busy {
-		a.recheck(ctx, segments)
+	if periodic && !busy {
+		a.recheck(ctx)
 	}
-	a.count(segments)
+	a.survey(ctx)
+	a.count()
 	return deferred
 }
 
-// list returns the segments whose rotation is complete.
-func (a *archiver) list() ([]segment, error) {
-	a.mu.Lock()
-	active := a.active
-	a.mu.Unlock()
-	segments, err := listSegments(a.dir.FS())
-	return slices.DeleteFunc(segments, func(s segment) bool { return s.first >= active }), err
-}
+// list returns the segments whose rotation is complete. The caller must not modify them.
+func (a *archiver) list() []segment { return a.log.view().closed }
 
 func (a *archiver) uncompressed(s segment) bool {
-	return (s.has(plainSuffix) || !s.has(indexSuffix)) && !a.damaged[s.first]
+	needsIndex := !s.files.index && s.first > a.dueTo
+	return (s.files.plain || needsIndex) && !a.damaged[s.first]
 }
 
 // urgent reports whether compression must run even if the log is busy. It also logs a warning when
 // disk space runs low.
 func (a *archiver) urgent(segments []segment) bool {
-	free, err := a.dir.free()
-	short := err == nil && free < shortSpace
+	disk, _ := a.dir.space() // an unknown disk counts as one with room
+	short := disk.free < shortSpace
 	if short && !a.short {
 		a.o.Logger.Warn("less than 1 GiB is free for the audit log, and the node rejects requests once the disk is full; free some space, or set keep_size or keep_for in the audit block",
-			"path", a.dir.path, "free_bytes", free)
+			"path", a.dir.path, "free_bytes", disk.free)
 	}
 	a.short = short
 	var backlog int64
@@ -186,38 +209,43 @@ func (a *archiver) urgent(segments []segment) bool {
 			backlog += s.size
 		}
 	}
-	return short || backlog > maxBacklog || a.o.KeepSize > 0 && sizeOf(segments) > a.o.KeepSize
+
+	// Compressing is better than pruning.
+	keepSize := a.log.Retention().KeepSize
+	mayPrune := keepSize > 0 && (sizeOf(segments) > keepSize || disk.shortfall() > 0)
+
+	return short || backlog > maxBacklog || mayPrune
 }
 
-// compress compresses s and returns its updated description. If another program has emptied the
-// file, it returns segment{}.
-func (a *archiver) compress(ctx context.Context, s segment) segment {
+// compress compresses s, or rebuilds its index.
+func (a *archiver) compress(ctx context.Context, s segment) {
+	defer a.segments.changed(s.first)
+
 	need := s.size
-	if s.has(plainSuffix) {
+	if s.files.plain {
 		need = s.size/4 + min(s.size/4, shortSpace) // allow a generous 25% to 50% for the compressed file, since the hashes in records compress poorly
 	}
 	if free, err := a.dir.free(); err == nil && free < need+resumeSpace {
 		a.failed("not compressing an audit log segment: the remaining space is reserved for new records", syscall.ENOSPC)
-		return s
+		return
 	}
-	done, err := a.dir.compress(ctx, s.first)
+	err := a.dir.compress(ctx, s.first)
 	if err == nil {
 		a.forgetFresh(s.first)
 		a.layouts.drop(s.first)
-		s = done
 	} else if slices.Contains(a.restoreCut(), s.first) || a.dropEmptied(s) {
-		return segment{}
+		return
 	}
 	a.recordCheck(ctx, s, err)
-	return s
 }
 
 // recheck verifies one compressed segment and rebuilds its index if necessary. A segment is due if
 // it is damaged or has gone unchecked for recheckPeriod. Of those, the least recently checked goes
 // first.
-func (a *archiver) recheck(ctx context.Context, segments []segment) {
-	due := slices.DeleteFunc(slices.Clone(segments), func(s segment) bool {
-		return a.uncompressed(s) || !a.damaged[s.first] && time.Since(a.checked[s.first]) < recheckPeriod
+func (a *archiver) recheck(ctx context.Context) {
+	due := slices.DeleteFunc(slices.Clone(a.list()), func(s segment) bool {
+		recent := !a.damaged[s.first] && time.Since(a.checked[s.first]) < recheckPeriod
+		return a.uncompressed(s) || recent
 	})
 	if len(due) == 0 {
 		return
@@ -225,8 +253,9 @@ func (a *archiver) recheck(ctx context.Context, segments []segment) {
 	s := slices.MinFunc(due, func(x, y segment) int { return a.checked[x.first].Compare(a.checked[y.first]) })
 	err := readSegment(a.dir.FS(), s.first, func([]byte, *Parsed) error { return ctx.Err() })
 	a.recordCheck(ctx, s, err)
-	if err == nil && !a.dir.indexIntact(s.first) {
-		segments[slices.IndexFunc(segments, func(o segment) bool { return o.first == s.first })] = a.compress(ctx, s)
+	a.segments.changed(s.first) // another program may have replaced its files
+	if err == nil && s.first > a.dueTo && !a.dir.indexIntact(s.first) {
+		a.compress(ctx, s)
 	}
 }
 
@@ -252,7 +281,8 @@ func (a *archiver) failed(message string, err error) {
 }
 
 // count updates the totals reported by Stats.
-func (a *archiver) count(segments []segment) {
+func (a *archiver) count() {
+	segments := a.list()
 	t := archiveTotals{segments: len(segments), size: sizeOf(segments)}
 	for _, s := range segments {
 		if a.damaged[s.first] {

@@ -22,13 +22,16 @@ type freshSegment struct {
 	closed time.Time
 }
 
-// noteRotation notifies the archiver of a rotation. Segments are identified by their first sequence
-// number: active is the new segment, and closed is the old one (0 if there was none). The lines are
-// the last ones written to the old segment.
-func (a *archiver) noteRotation(active, closed uint64, lines recent) {
+// noteRotation notifies the archiver of a rotation. closed is the first seq of the old segment, or 0 if there was
+// none. The lines are the last ones written to it.
+func (a *archiver) noteRotation(closed uint64, lines recent) {
+	if closed != 0 {
+		a.segments.changed(closed)
+	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.active, a.rotated = active, true
+	a.woken = true
 	if closed == 0 || lines.size == 0 {
 		return
 	}
@@ -80,10 +83,11 @@ func (a *archiver) rewrite(s freshSegment) error {
 	if err := a.dir.replace(segmentName(first, plainSuffix), func(w *os.File) error { return s.lines.writeTo(w) }); err != nil {
 		return err
 	}
-	a.listAgain()
+	a.resurvey(first)
 	if first == s.first {
 		return nil
 	}
+	defer a.resurvey(s.first)
 	a.recordCut(Span{s.first, first - 1})
 	return a.dir.Remove(segmentName(s.first, plainSuffix))
 }
@@ -92,18 +96,16 @@ func (a *archiver) rewrite(s freshSegment) error {
 // restored from memory, for example after a restart. It reports whether it removed the file.
 func (a *archiver) dropEmptied(s segment) bool {
 	plain := segmentName(s.first, plainSuffix)
-	if s.has(gzipSuffix) && a.dir.size(plain) == 0 {
-		a.listAgain()
-		return a.dir.Remove(plain) == nil
-	}
-	if s.size != 0 || !s.has(plainSuffix) {
+	if a.dir.size(plain) != 0 {
 		return false
 	}
-	last, err := a.lastSeq(s)
-	if err != nil {
-		return false
+
+	if s.files.zipped {
+		a.wake()
+	} else {
+		v := a.log.view()
+		a.recordCut(v.around(s.first))
 	}
-	a.recordCut(Span{s.first, last})
 	return a.dir.Remove(plain) == nil
 }
 
@@ -111,11 +113,4 @@ func (a *archiver) recordCut(missing Span) {
 	a.events.missing.Add(spans{missing}.count())
 	a.o.Logger.Warn(missingDetail, "directory", a.dir.path, "missing", missing.String())
 	a.log.AppendLate(&Record{Type: TypeNode, Operation: opCut, Outcome: OutcomeOK, Detail: missingDetail, Fields: map[string]string{"missing": missing.String()}})
-}
-
-// listAgain makes the archiver go over the segments again on its next tick.
-func (a *archiver) listAgain() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.rotated = true
 }

@@ -154,7 +154,7 @@ func BenchmarkCompress(b *testing.B) {
 	}
 	mustRotate(b, l)
 	b.ResetTimer()
-	s, err := l.archive.dir.compress(b.Context(), 1)
-	must(b, err)
+	must(b, l.archive.dir.compress(b.Context(), 1))
+	s := statSegment(l.archive.dir.FS(), 1)
 	b.ReportMetric(float64(s.size)/float64(b.N), "disk-B/op")
 }

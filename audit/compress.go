@@ -15,7 +15,7 @@ var errChanged = errors.New("the segment changed while it was compressed")
 // compress verifies a rotated segment and writes a compressed copy and an index. Only then does it
 // remove the uncompressed file. It also rebuilds the missing index of a compressed segment. It
 // returns ErrCorrupt, errChanged, or a context or file system error.
-func (d *directory) compress(ctx context.Context, first uint64) (segment, error) {
+func (d *directory) compress(ctx context.Context, first uint64) error {
 	plain, zipped, indexed := segmentName(first, plainSuffix), segmentName(first, gzipSuffix), segmentName(first, indexSuffix)
 	before := d.size(plain)
 	var x *index
@@ -34,12 +34,12 @@ func (d *directory) compress(ctx context.Context, first uint64) (segment, error)
 		})
 	}
 	if err != nil {
-		return segment{}, err
+		return err
 	}
 	if err := d.Remove(plain); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return segment{}, err
+		return err
 	}
-	return segment{first: first, files: []string{indexed, zipped}, size: x.Size + d.size(indexed)}, nil
+	return nil
 }
 
 // replace writes a file atomically and durably. Only the archiver calls it.

@@ -129,18 +129,5 @@ func (d *directory) syncOwnName() error {
 	return parent.Sync()
 }
 
-// free returns the disk space available to this process on the directory's file system, in bytes.
-func (d *directory) free() (int64, error) {
-	var st unix.Statfs_t
-	if err := unix.Fstatfs(int(d.self.Fd()), &st); err != nil {
-		return 0, err
-	}
-	blocks := st.Bavail
-	if unix.Geteuid() == 0 {
-		blocks = st.Bfree // unlike Bavail, Bfree includes the blocks that the file system reserves for root
-	}
-	return int64(blocks) * int64(st.Bsize), nil
-}
-
 // close releases the lock.
 func (d *directory) close() error { return errors.Join(d.self.Close(), d.Root.Close()) }

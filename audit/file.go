@@ -19,11 +19,12 @@ import (
 // (seqs). Except for flush, its methods may be called only by the goroutine that is writing for the
 // journal.
 type file struct {
-	o       Options
-	dir     *directory
-	path    string
-	archive *archiver
-	events  events
+	o        Options
+	dir      *directory
+	segments *segmentList
+	path     string
+	archive  *archiver
+	events   events
 
 	copying func() // tells the watchdog that a long copy is advancing; nil while the log is being opened
 

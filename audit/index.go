@@ -46,16 +46,6 @@ func fingerprintOf(f fs.File) (fingerprint, error) {
 	return fingerprint{info.Size(), binary.LittleEndian.Uint64(b[:])}, err
 }
 
-// newest returns the latest time of any record.
-func (x *index) newest() (t time.Time) {
-	for _, m := range x.Members {
-		if m.Newest.After(t) {
-			t = m.Newest
-		}
-	}
-	return t
-}
-
 // encode returns the index file up to its Bloom filters.
 func (x *index) encode() []byte {
 	b := []byte(indexMagic)

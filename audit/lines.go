@@ -40,12 +40,16 @@ func (l *Log) Lines(ctx context.Context, seqs Span, pace Pace, visit func(seq ui
 		defer func() { resumed = time.Now() }()
 		return sleep(ctx, wait)
 	}
+
+	// A comparison must also see a file that another program has just added.
+	if err := l.archive.segments.reread(); err != nil {
+		return readError(err)
+	}
+
 	var after uint64 // lines up to this seq were visited before their file changed
-	for next, tries := max(seqs.From, 1), 0; next <= seqs.To; {
-		v, err := l.view()
-		if err != nil || next > v.end.seq {
-			return readError(err)
-		}
+	for next, tries := max(seqs.From, 1), 0; next <= min(seqs.To, l.Committed()); {
+		v := l.view()
+		v.reread = true
 		s := v.around(next)
 		last, err := l.segmentLines(&v, s, after, pause, visit)
 		if err == nil && last != s.To {

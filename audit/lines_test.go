@@ -93,7 +93,7 @@ func TestALogWithATreePrunesOnlyWhatIsAnnounced(t *testing.T) {
 	if archiveNow(t, l); l.Stats().Pruned != 0 {
 		t.Fatal("pruned before anybody could announce it")
 	}
-	l.BeforePruning(func(seq uint64) bool { return seq == last })
+	l.BeforePruning(func(seqs Span, _ bool) bool { return seqs.To == last })
 	if archiveNow(t, l); l.Stats().Pruned != 1 {
 		t.Error("not pruned after the announcement")
 	}

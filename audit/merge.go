@@ -54,15 +54,24 @@ func (m *merger) addActive(path string) error {
 	return err
 }
 
-func (m *merger) addSegments(dir string) error {
-	segments, err := listSegments(os.DirFS(dir))
+// addSegments adds the closed segments that begin after the given seq.
+func (m *merger) addSegments(dir string, after uint64) error {
+	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return &fs.PathError{Op: "read", Path: dir, Err: withoutPath(err)}
 	}
-	for _, s := range segments {
+
+	var names []string
+	for _, entry := range entries {
+		if first, _ := parseSegmentName(entry.Name()); first > after {
+			names = append(names, entry.Name())
+		}
+	}
+
+	for _, s := range listSegments(os.DirFS(dir), names, nil) {
 		m.report.Files++
 		m.waiting = append(m.waiting, &part{kind: closedPart, path: dir, first: s.first})
-		if m.hashed != nil && s.has(plainSuffix) && s.has(gzipSuffix) { // a reader may take either
+		if m.hashed != nil && s.files.plain && s.files.zipped { // a reader may take either
 			if err := m.addCopy(filepath.Join(dir, segmentName(s.first, gzipSuffix))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}

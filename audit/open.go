@@ -26,7 +26,7 @@ func openFile(o Options) (_ *file, torn int64, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	f := &file{o: o, dir: dir, path: filepath.Join(o.Dir, fileName)}
+	f := &file{o: o, dir: dir, segments: &segmentList{dir: dir}, path: filepath.Join(o.Dir, fileName)}
 	defer func() {
 		if err != nil {
 			_ = f.close()
@@ -35,10 +35,10 @@ func openFile(o Options) (_ *file, torn int64, err error) {
 	if err := f.finishRotation(); err != nil {
 		return nil, 0, fmt.Errorf("finishing a rotation in audit directory %s: %w", o.Dir, err)
 	}
-	segments, err := listSegments(dir.FS())
-	if err != nil {
+	if err := f.segments.reread(); err != nil {
 		return nil, 0, fmt.Errorf("audit directory %s: %w", o.Dir, err)
 	}
+	segments := f.segments.get(math.MaxUint64)
 	if err := f.openActive(); err != nil {
 		return nil, 0, fmt.Errorf("audit log: %w", err)
 	}

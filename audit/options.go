@@ -35,7 +35,7 @@ type Options struct {
 
 	RotateSize  int64         // size in bytes at which a segment is rotated; default 64 MiB
 	RotateEvery time.Duration // age at which a segment is rotated; default 24 hours
-	KeepSize    int64         // total bytes of rotated segments to retain; 0 for no limit
+	KeepSize    int64         // bytes of rotated segments to retain, or of the whole log while space is short; 0 for no limit
 	KeepFor     time.Duration // how long to keep a segment, counted from its newest record; 0 for no limit
 
 	// HeldBy returns the sinks that still need a segment, given its last seq. Such a segment is

@@ -32,7 +32,7 @@ func (m *pruneMark) advance(seq, unread uint64) {
 func (w *walk) prunedTo(ctx context.Context) (uint64, error) {
 	m := &w.log.archive.pruned
 	seq, unread := m.get()
-	if unread < w.view.firsts[0] {
+	if unread < w.view.first(0) {
 		return seq, nil
 	}
 	c := &scanning{terms: newNeedles([][]Term{{{Field: "operation", Value: opPrune}}}), Scan: Scan{
@@ -50,7 +50,7 @@ func (w *walk) prunedTo(ctx context.Context) (uint64, error) {
 		},
 	}}
 	back := &walk{
-		log: w.log, view: w.view, left: Span{w.view.firsts[0], unread}, backward: true, lenient: true,
+		log: w.log, view: w.view, left: Span{w.view.first(0), unread}, backward: true, lenient: true,
 		wants: c.wants, visit: c.visit, pause: w.pause,
 	}
 	err := back.run(ctx)

@@ -14,8 +14,8 @@ func TestOnlyRecordedPruningIsPruning(t *testing.T) {
 		mustAppend(t, l, &Record{})
 		mustRotate(t, l)
 	}
-	segments, err := l.archive.list()
-	must(t, err, l.archive.remove(segments[0], "keep_size"), os.Remove(segmentPath(l, 3, plainSuffix)))
+	oldest := dueSegment{segment: l.archive.list()[0], seqs: Span{1, 2}, rule: ruleSize}
+	must(t, l.archive.remove(oldest), os.Remove(segmentPath(l, 3, plainSuffix)))
 	mustAppend(t, l, &Record{Type: TypeRequest, Operation: opPrune, Fields: map[string]string{"pruned": "3-4"}})
 	for start := range 3 {
 		_, backward := scanBack(t, l)

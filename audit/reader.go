@@ -59,7 +59,6 @@ func (r *Reader) Next(ctx context.Context) (Entry, error) {
 	if r.taken == len(r.entries) {
 		r.entries, r.taken = r.entries[:0], 0
 		if err := r.fill(ctx); err != nil {
-			r.walk.view = view{}
 			return Entry{}, err
 		}
 		if len(r.entries) == 0 {
@@ -71,23 +70,19 @@ func (r *Reader) Next(ctx context.Context) (Entry, error) {
 }
 
 // fill reads the next member or hole, if there is one.
-func (r *Reader) fill(ctx context.Context) (err error) {
+func (r *Reader) fill(ctx context.Context) error {
 	w := &r.walk
 	end := w.log.journal.committed()
 	if r.next > end.seq || r.follow(end) {
 		return nil
 	}
-	if w.view.firsts != nil && w.view.end.segment == end.segment {
-		w.view.end = end
-	} else if w.view, err = w.log.view(); err != nil {
-		return readError(err)
-	}
+	w.view = w.log.view()
 	w.left = Span{cmp.Or(r.next, 1), end.seq}
 	w.wants = func(*segmentReader, *member) bool { return true }
 	w.pause = func() (int, error) { return 1, ctx.Err() }
 	w.visit = func(p *piece) bool {
 		switch {
-		case r.next == 0 && p.To < w.view.firsts[0]:
+		case r.next == 0 && p.To < w.view.first(0):
 			return true
 		case p.cause != "":
 			r.entries = append(r.entries, Entry{Hole: &Hole{p.From, p.To, p.cause}})

@@ -282,8 +282,7 @@ func TestLayoutIsResumed(t *testing.T) {
 	l.archive.stop()
 	appendBytes(t, l, 5*memberBytes/2)
 	last := mustRotate(t, l) - 1
-	v, err := l.view()
-	must(t, err)
+	v := l.view()
 	for _, compressed := range []bool{false, true} {
 		if compressed {
 			archiveNow(t, l)

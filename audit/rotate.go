@@ -113,7 +113,7 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 	if len(group) > 0 {
 		f.remember(f.end.seq+1, group)
 	}
-	f.archive.noteRotation(seq, h.previous, f.recent)
+	f.archive.noteRotation(h.previous, f.recent)
 	f.begin(h, seq, now, line)
 	return nil
 }

@@ -41,34 +41,34 @@ type Extent struct {
 }
 
 // Extent returns the range from the oldest segment to the last committed record.
-func (l *Log) Extent() (Extent, error) {
-	v, err := l.view()
-	if err != nil {
-		return Extent{}, readError(err)
-	}
-	e := Extent{Span: Span{v.firsts[0], v.end.seq}, Now: l.now().UTC()}
-	for _, first := range v.firsts {
-		if e.Oldest = l.archive.dir.firstTime(first); !e.Oldest.IsZero() {
-			return e, nil
+func (l *Log) Extent() Extent {
+	v := l.view()
+	e := Extent{Span: Span{v.first(0), v.end.seq}, Now: l.now().UTC()}
+	for i := range len(v.closed) + 1 {
+		if e.Oldest = l.archive.dir.firstTime(v.first(i)); !e.Oldest.IsZero() {
+			return e
+		}
+
+		// The list doesn't know yet if another program has just deleted the oldest segments.
+		if i < len(v.closed) && e.From == v.first(i) && !statSegment(l.archive.dir.FS(), e.From).files.hasRecords() {
+			l.archive.segments.changed(e.From)
+			e.From = v.first(i + 1)
 		}
 	}
 	e.Oldest = l.Stats().Oldest.UTC()
-	return e, nil
+	return e
 }
 
 // Scan runs s at low priority. It returns the error of ctx, or an error if the log cannot be read.
 func (l *Log) Scan(ctx context.Context, s Scan) error {
-	v, err := l.view()
-	if err != nil {
-		return readError(err)
-	}
+	v := l.view()
 	c := &scanning{Scan: s, terms: newNeedles(s.Terms)}
 	resumed := time.Now()
 	yieldFrom := resumed.Add(s.HeadStart)
 	defer func() { l.Charge(time.Since(resumed)) }()
 	w := &walk{
 		log: l, view: v, left: Span{max(s.Seqs.From, 1), min(s.Seqs.To, v.end.seq)}, backward: s.Backward, lenient: true,
-		wants: c.wants, visit: c.visit,
+		wants: c.wants, visit: c.visit, outside: c.outside,
 		pause: func() (int, error) {
 			wait, width := l.archive.pacer.charge(l.usage(), time.Since(resumed))
 			if time.Now().Before(yieldFrom) {
@@ -107,8 +107,16 @@ type batchLines struct {
 	lines []byte
 }
 
+// outside reports whether the scan's period excludes all times from oldest to newest.
+func (c *scanning) outside(oldest, newest time.Time) bool {
+	tooOld := !c.Since.IsZero() && newest.Before(c.Since)
+	tooNew := !c.Until.IsZero() && !oldest.Before(c.Until)
+
+	return tooOld || tooNew
+}
+
 func (c *scanning) wants(r *segmentReader, m *member) bool {
-	if !c.Since.IsZero() && m.Newest.Before(c.Since) || !c.Until.IsZero() && !m.Oldest.Before(c.Until) {
+	if c.outside(m.Oldest, m.Newest) {
 		return false
 	}
 	if c.Stamp != "" && c.Stamp != stampOf(r.file, r.index) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,50 +32,19 @@ func segmentName(first uint64, suffix string) string {
 
 // parseSegmentName is the inverse of segmentName. It returns 0 for any other name.
 func parseSegmentName(name string) (first uint64, suffix string) {
-	digits, suffix, _ := strings.Cut(strings.TrimPrefix(name, "audit-"), ".")
-	suffix = "." + suffix
-	first, err := strconv.ParseUint(digits, 10, 64)
+	const digits = 20
+	rest, prefixed := strings.CutPrefix(name, "audit-")
+	if !prefixed || len(rest) < digits {
+		return 0, ""
+	}
+
+	first, err := strconv.ParseUint(rest[:digits], 10, 64)
+	suffix = rest[digits:]
 	known := suffix == plainSuffix || suffix == gzipSuffix || suffix == indexSuffix
-	if err != nil || !known || name != segmentName(first, suffix) {
+	if err != nil || !known {
 		return 0, ""
 	}
 	return first, suffix
-}
-
-// segment describes the files of a rotated segment, which user-facing messages call a "closed
-// segment".
-type segment struct {
-	first uint64
-	files []string // names of the segment's files, starting with its index file
-	size  int64    // total size in bytes
-}
-
-func (s segment) has(suffix string) bool {
-	return slices.Contains(s.files, segmentName(s.first, suffix))
-}
-
-// listSegments returns the rotated segments of a directory, oldest first.
-func listSegments(dir fs.FS) ([]segment, error) {
-	entries, err := fs.ReadDir(dir, ".")
-	if err != nil {
-		return nil, err
-	}
-	var all []segment
-	for _, e := range entries {
-		first, _ := parseSegmentName(e.Name())
-		if first == 0 || !e.Type().IsRegular() {
-			continue
-		}
-		if len(all) == 0 || all[len(all)-1].first != first {
-			all = append(all, segment{first: first})
-		}
-		s := &all[len(all)-1]
-		s.files = append(s.files, e.Name())
-		if info, err := e.Info(); err == nil {
-			s.size += info.Size()
-		}
-	}
-	return slices.DeleteFunc(all, func(s segment) bool { return !s.has(plainSuffix) && !s.has(gzipSuffix) }), nil
 }
 
 // openSegment opens a rotated segment. It tries the uncompressed file first, then the compressed

@@ -26,16 +26,28 @@ func stampOf(zipped, index *os.File) (stamp Stamp) {
 // Stamp returns the stamp of the segment that begins at first. It returns "" if the segment is gone, is
 // not compressed, has no index, or failed its last check.
 func (l *Log) Stamp(first uint64) Stamp {
-	dir := l.archive.dir
-	if dir.has(segmentName(first, plainSuffix)) || l.archive.isDamaged(first) {
+	if l.archive.isDamaged(first) {
 		return ""
 	}
-	f, err := dir.openToRead(segmentName(first, gzipSuffix))
+	stamp := l.archive.dir.stamp(first)
+
+	listed := l.view().closed
+	if i, found := findSegment(listed, first); found && listed[i].surveyed && listed[i].stamp != stamp {
+		l.archive.resurvey(first)
+	}
+	return stamp
+}
+
+func (d *directory) stamp(first uint64) Stamp {
+	if d.has(segmentName(first, plainSuffix)) {
+		return ""
+	}
+	f, err := d.openToRead(segmentName(first, gzipSuffix))
 	if err != nil {
 		return ""
 	}
 	defer f.Close()
-	index, err := dir.openToRead(segmentName(first, indexSuffix))
+	index, err := d.openToRead(segmentName(first, indexSuffix))
 	if err != nil {
 		return ""
 	}
@@ -49,18 +61,19 @@ type Archived struct {
 	Stamp Stamp
 }
 
-// Archived returns the segments that have a stamp, oldest first.
-func (l *Log) Archived() (all []Archived, err error) {
-	v, err := l.view()
-	if err != nil {
-		return nil, err
-	}
-	for _, first := range v.firsts[:len(v.firsts)-1] {
-		if stamp := l.Stamp(first); stamp != "" {
-			all = append(all, Archived{v.around(first), stamp})
+// Archived returns the segments that have a stamp, oldest first. If another program has changed a segment, its stamp
+// may be out of date until [Log.Stamp] notices that.
+func (l *Log) Archived() (all []Archived) {
+	v := l.view()
+	for i, s := range v.closed {
+		if !s.surveyed {
+			s.stamp = l.archive.dir.stamp(s.first)
+		}
+		if s.stamp != "" && !l.archive.isDamaged(s.first) {
+			all = append(all, Archived{Span{s.first, v.first(i+1) - 1}, s.stamp})
 		}
 	}
-	return all, nil
+	return all
 }
 
 // ArchiveRounds returns a number that grows after segments were compressed or pruned, and once a minute.

@@ -12,9 +12,6 @@ import (
 // TreeDir is the directory, in the log's, that has a directory for each hash tree.
 const TreeDir = "tree"
 
-// treeHolder stands for the hash tree among the sinks that hold a segment.
-const treeHolder = "(checkpoint)"
-
 // Tree returns the directory of the hash tree with the given id. It is created by the first write.
 func (l *Log) Tree(id string) merkle.Store {
 	d := l.archive.dir
@@ -88,10 +85,13 @@ func (l *Log) Sync() uint64 {
 // HasTree reports whether the directory has a hash tree.
 func (l *Log) HasTree() bool { return l.archive.dir.has(TreeDir) }
 
-// BeforePruning sets a function that is asked before a segment is pruned, given its last seq. If it
-// reports false, the segment is pruned only while less than 1 GiB is free. Until it is set, a log that
-// HasTree prunes nothing.
-func (l *Log) BeforePruning(allow func(last uint64) bool) { l.archive.allow.Store(&allow) }
+// Announcer makes sure that deleting the given records won't look like tampering, and reports whether it succeeded.
+// urgent means that space is too short to wait for other nodes.
+type Announcer func(seqs Span, urgent bool) bool
+
+// BeforePruning sets the function that must agree before any record is pruned. Until it is set, a log that HasTree
+// prunes nothing.
+func (l *Log) BeforePruning(announce Announcer) { l.archive.announcer.Store(&announce) }
 
 // Prune has the pruning rules applied again soon, for segments that were held.
-func (l *Log) Prune() { l.archive.listAgain() }
+func (l *Log) Prune() { l.archive.wake() }

@@ -71,7 +71,7 @@ func verify(dir string, copies []string, hashed *Hashed, fn func(line []byte, re
 	if err := m.addActive(filepath.Join(dir, fileName)); err != nil {
 		return nil, err
 	}
-	if err := m.addSegments(dir); err != nil {
+	if err := m.addSegments(dir, 0); err != nil {
 		return nil, err
 	}
 	for _, path := range copies {
@@ -92,11 +92,8 @@ func verify(dir string, copies []string, hashed *Hashed, fn func(line []byte, re
 		r.Records++
 		if isOwn(rec, opSegment) || isOwn(rec, opCut) {
 			r.Listed = append(r.Listed, parseSpans(rec.Fields["missing"])...)
-		} else if isOwn(rec, opPrune) {
-			for _, s := range parseSpans(rec.Fields["pruned"]) {
-				r.Pruned = max(r.Pruned, s.To)
-			}
 		}
+		r.Pruned = max(r.Pruned, prunedBy(rec))
 		if hashed != nil {
 			return hashed.Progress(rec.Seq)
 		}
@@ -105,16 +102,48 @@ func verify(dir string, copies []string, hashed *Hashed, fn func(line []byte, re
 		}
 		return fn(line[:len(line)-1], *rec)
 	})
-	if gaps = gaps.with(r.Last+1, synced.seq); hashed != nil {
-		gaps, r.Pruned = gaps.without(hashed.Seqs), hashed.Pruned
+
+	gaps = gaps.with(r.Last+1, synced.seq)
+	r.Rotated = syncedIn(dir).segment != synced.segment
+	if hashed != nil {
+		gaps = gaps.without(hashed.Seqs)
+		r.Pruned = hashed.Pruned()
+	} else if r.Rotated && len(gaps) > 0 && err == nil {
+		r.Pruned = max(r.Pruned, prunedAfter(dir, r.Last))
 	}
+
 	for _, gap := range gaps {
 		if gap.From = max(gap.From, r.Pruned+1); gap.From <= gap.To {
 			r.Missing = append(r.Missing, Gap{gap, slices.ContainsFunc(r.Listed, func(s Span) bool { return s.From <= gap.From && gap.To <= s.To })})
 		}
 	}
-	r.Rotated = syncedIn(dir).segment != synced.segment
 	return r, err
+}
+
+// prunedBy returns the highest seq that a record declares as pruned, or 0.
+func prunedBy(rec *Parsed) (seq uint64) {
+	if isOwn(rec, opPrune) {
+		for _, s := range parseSpans(rec.Fields["pruned"]) {
+			seq = max(seq, s.To)
+		}
+	}
+	return seq
+}
+
+// prunedAfter returns the highest seq that the segments after seq declare as pruned. A running node may have deleted a
+// segment before a verification reached it, and recorded that in a file that didn't exist at the start.
+func prunedAfter(dir string, seq uint64) (pruned uint64) {
+	m := &merger{report: new(Report)}
+	defer m.close()
+
+	// A file that can't be read excuses nothing.
+	_ = m.addActive(filepath.Join(dir, fileName))
+	_ = m.addSegments(dir, seq)
+	_ = m.forEachRecord(func(_ []byte, rec *Parsed) error {
+		pruned = max(pruned, prunedBy(rec))
+		return nil
+	})
+	return pruned
 }
 
 // syncedIn returns the point up to which the log in dir is synced to disk, or the zero mark if

@@ -11,8 +11,8 @@ import (
 
 // Hashed says which part of a log the caller compares with hash trees.
 type Hashed struct {
-	Seqs   []Span // what the trees prove
-	Pruned uint64 // highest seq that may be absent; prune records count for nothing
+	Seqs   []Span        // what the trees prove
+	Pruned func() uint64 // returns the highest seq that may be absent by now; prune records count for nothing
 
 	// Line gets the lines as they stand in the files, well-formed or not, without their line breaks.
 	// seq is the number with which a line begins, or 0. Copies supply only what lies between the files

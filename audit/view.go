@@ -11,44 +11,50 @@ var errStale = errors.New("the audit log was rotated or pruned during the read; 
 
 // view is the list of segments at one moment.
 type view struct {
-	firsts []uint64 // first seq of each segment, ascending; the last one is the active segment
+	closed []segment // shared with other readers
 	end    mark
+	reread bool // the directory was read for this view, so confirm need not read it
 }
 
-func (l *Log) view() (view, error) {
-	v := view{end: l.journal.committed()}
-	dir, err := l.archive.dir.Open(".")
-	if err != nil {
-		return v, err
+func (l *Log) view() view {
+	end := l.journal.committed()
+	return view{closed: l.archive.segments.get(end.segment), end: end}
+}
+
+// first returns the first seq of the segment at position i. The active segment follows the closed ones.
+func (v *view) first(i int) uint64 {
+	if i < len(v.closed) {
+		return v.closed[i].first
 	}
-	defer dir.Close()
-	names, err := dir.Readdirnames(0)
-	for _, name := range names {
-		if first, suffix := parseSegmentName(name); first != 0 && first < v.end.segment && suffix != indexSuffix {
-			v.firsts = append(v.firsts, first)
-		}
+	return max(v.end.segment, 1)
+}
+
+// seqsOf returns the seqs of the closed segment at position i. Without an index, they reach up to the next segment.
+func (v *view) seqsOf(i int) Span {
+	s := Span{v.first(i), v.first(i+1) - 1}
+	if last := v.closed[i].last; last != 0 {
+		s.To = min(s.To, last) // a forged index must not excuse the loss of later records
 	}
-	slices.Sort(v.firsts)
-	v.firsts = append(slices.Compact(v.firsts), max(v.end.segment, 1))
-	return v, err
+	return s
 }
 
 // around returns the seqs that the segment with seq should have. From is 0 if seq precedes all
 // segments.
 func (v *view) around(seq uint64) Span {
-	s := Span{To: v.end.seq}
-	next, _ := slices.BinarySearch(v.firsts, seq+1)
-	if next > 0 {
-		s.From = v.firsts[next-1]
+	if active := v.first(len(v.closed)); seq >= active {
+		return Span{active, v.end.seq}
 	}
-	if next < len(v.firsts) {
-		s.To = v.firsts[next] - 1
+
+	next, _ := findSegment(v.closed, seq+1)
+	s := Span{To: v.first(next) - 1}
+	if next > 0 {
+		s.From = v.first(next - 1)
 	}
 	return s
 }
 
 // confirm returns nil if records that were not found in segment s of v are really lost. They may
-// instead be on their way to another file, and a listing can miss a file that is being renamed.
+// instead be on their way to another file, or another program may have put their file back.
 func (l *Log) confirm(v *view, s Span) error {
 	if s.From == v.end.segment {
 		if err := l.journal.settle(); err != nil {
@@ -62,11 +68,20 @@ func (l *Log) confirm(v *view, s Span) error {
 	if l.archive.restoring(s.From) {
 		return errStale
 	}
-	now, err := l.view()
-	if err == nil && now.around(s.To) != s {
+	if pruned, _ := l.archive.pruned.get(); s.From == 0 && s.To <= pruned {
+		return nil
+	}
+
+	if !v.reread {
+		v.reread = true
+		if err := l.archive.segments.reread(); err != nil {
+			return err
+		}
+	}
+	if now := l.view(); now.around(s.To) != s {
 		return errStale
 	}
-	return err
+	return nil
 }
 
 // settle waits for a group commit, which notices and repairs a moved or emptied active segment.

@@ -28,6 +28,9 @@ type walk struct {
 	pause func() (width int, err error)      // called between units of work
 	visit func(*piece) bool                  // false ends the walk
 
+	// outside, if set, reports whether a segment with these times can be skipped without opening it.
+	outside func(oldest, newest time.Time) bool
+
 	buffers [maxWidth]memberBuffer
 }
 
@@ -46,7 +49,7 @@ func (w *walk) run(ctx context.Context) error {
 		}
 		if errors.Is(err, errStale) && tries < maxRetries {
 			if err = sleep(ctx, time.Duration(tries)*20*time.Millisecond); err == nil {
-				w.view, err = w.log.view()
+				w.view = w.log.view()
 			}
 			tries++
 		} else if w.lenient && isFileError(err) && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EISDIR)) {
@@ -72,6 +75,10 @@ func (w *walk) segment(ctx context.Context, s Span) error {
 	if s.From == 0 {
 		return w.beforeOldest(ctx, s)
 	}
+	if w.skipOutside(s) {
+		return nil
+	}
+
 	r, err := w.log.openReader(&w.view, s, func() error { _, err := w.pause(); return err })
 	if err != nil {
 		return err
@@ -93,6 +100,39 @@ func (w *walk) segment(ctx context.Context, s Span) error {
 		pieces = pieces[n:]
 	}
 	return nil
+}
+
+// skipOutside passes segment s and those beyond it in one piece, as far as the list shows that they are complete and
+// outside the walk's period. It reports whether there were any.
+func (w *walk) skipOutside(s Span) bool {
+	if w.outside == nil {
+		return false
+	}
+
+	step := 1
+	if w.backward {
+		step = -1
+	}
+
+	var reached *segment
+	for i, _ := findSegment(w.view.closed, s.From); 0 <= i && i < len(w.view.closed); i += step {
+		next := &w.view.closed[i]
+		complete := next.last+1 == w.view.first(i+1)
+		remaining := next.first <= w.left.To && next.last >= w.left.From
+		if !complete || !remaining || !w.outside(next.oldest, next.newest) {
+			break
+		}
+		reached = next
+	}
+	if reached == nil {
+		return false
+	}
+
+	w.emit(&piece{
+		Span:   Span{min(s.From, reached.first), max(s.To, reached.last)},
+		member: &member{Oldest: reached.oldest, Newest: reached.newest},
+	})
+	return true
 }
 
 // load reads the next few wanted members in parallel, and returns how many pieces are ready.

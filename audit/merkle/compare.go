@@ -19,6 +19,7 @@ const maxProblems = 100
 
 // Result is what a Comparison found.
 type Result struct {
+	Seqs     wire.AuditSeqs      // what was compared without a gap; if pruning overtook the comparison, problems may precede it
 	Problems []wire.AuditProblem // in the order of their seqs
 	Unhashed []wire.AuditSeqs    // lines that stand where the tree has a placeholder, so that nothing proves them
 	Stale    bool                // tiles are missing or wrong; see Comparison.Repair
@@ -51,6 +52,8 @@ type Comparison struct {
 	before  bool      // a record before c.from was seen
 	tile    int64     // number of the tile in leaves
 	leaves  []byte
+
+	pruning pruning
 
 	result Result
 	err    error
@@ -146,7 +149,9 @@ func (c *Comparison) isLeaf(l line) bool {
 // skipTo passes the seqs before seq, which have no line.
 func (c *Comparison) skipTo(seq uint64) {
 	if to := min(seq-1, c.last); c.next <= to {
-		c.note(wire.AuditRemoved, c.next, to)
+		if from := c.excuse(c.next, to); from <= to {
+			c.note(wire.AuditRemoved, from, to)
+		}
 		for c.next <= to {
 			c.add(nil)
 		}
@@ -162,6 +167,7 @@ func (c *Comparison) stored(seq uint64) (h tlog.Hash, ok bool) {
 		if c.leaves, err = c.store.readTile(tlog.Tile{H: tileHeight, N: n}); err != nil {
 			c.fail(err)
 		}
+		c.pruning.tileGone = len(c.leaves) == 0 && c.pruning.covers(c.first+uint64(n+1)*tileWidth-1)
 	}
 	if at := int(index%tileWidth) * tlog.HashSize; at+tlog.HashSize <= len(c.leaves) {
 		return tlog.Hash(c.leaves[at:]), true
@@ -172,8 +178,14 @@ func (c *Comparison) stored(seq uint64) (h tlog.Hash, ok bool) {
 // add takes the hash of the line with seq c.next, or nil if there is none.
 func (c *Comparison) add(found *tlog.Hash) {
 	seq := c.next
-	c.next++
 	leaf, stored := c.stored(seq)
+	if c.pruning.tileGone {
+		c.passPruned()
+		return
+	}
+	c.resume()
+
+	c.next++
 	own := leaf
 	if found != nil {
 		c.unmatched.Write(append(c.scratch[:0], found[:]...))
@@ -280,7 +292,7 @@ func addProblem(problems []wire.AuditProblem, kind string, from, to uint64) []wi
 	return append(problems, wire.AuditProblem{Kind: kind, AuditSeqs: wire.AuditSeqs{From: from, To: to}})
 }
 
-// Finish ends the comparison. Seqs without a line are AuditRemoved, whatever excuse they may have.
+// Finish ends the comparison. Seqs without a line are AuditRemoved, unless they were pruned.
 // The error is the first one from reading or writing tiles. The result then stands as if they were absent.
 func (c *Comparison) Finish() (*Result, error) {
 	if c.held != nil {
@@ -288,6 +300,7 @@ func (c *Comparison) Finish() (*Result, error) {
 	}
 	c.skipTo(c.last + 1)
 	r := &c.result
+	r.Seqs = wire.AuditSeqs{From: max(c.from, c.pruning.passed+1), To: c.last}
 	for _, p := range slices.Clone(r.Problems) {
 		if p.Kind == wire.AuditReordered {
 			r.Reclassify(p.AuditSeqs, "")

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"slices"
-	"strconv"
 	"syscall"
 
 	"filippo.io/torchwood"
@@ -212,36 +210,13 @@ func (s Store) RenameNote(name, to string) error {
 	return nil
 }
 
-// keepDir has an empty file for each tile of leaves that Prune must leave, named by its number.
-const keepDir = "keep"
+// SyncNote makes such a file survive a power failure.
+func (s Store) SyncNote(name string) error { return errors.Join(s.sync(name), s.sync(".")) }
 
-func keepName(tile int64) string { return path.Join(keepDir, strconv.FormatInt(tile, 10)) }
-
-// Keep makes Prune leave the tile that a consistency proof from the given size needs.
-func (s Store) Keep(size int64) error { return s.write(keepName(size/tileWidth), nil, false) }
-
-// Prune removes the tiles that hold only leaves from index from up to, but not including, index to.
-// It leaves those that Keep has named, those of the sizes in keep, and all higher levels.
-func (s Store) Prune(from, to int64, keep []int64) error {
-	if f, err := s.open(tileName(tlog.Tile{H: tileHeight, N: to / tileWidth}), os.O_RDONLY); err == nil {
-		_, _ = f.Sync(), f.Close() // the records to rebuild this tile from are gone
+func (s Store) sync(name string) error {
+	f, err := s.open(name, os.O_RDONLY)
+	if err != nil {
+		return err
 	}
-	for n := from / tileWidth; n < to/tileWidth; n++ {
-		name := path.Join(s.Dir, tileName(tlog.Tile{H: tileHeight, N: n}))
-		if n%1000 == 0 && !(Store{Root: s.Root, Dir: path.Dir(name)}).Exists() {
-			n += 999 // an earlier process has pruned the whole directory
-			continue
-		}
-		_, err := s.Root.Stat(path.Join(s.Dir, keepName(n)))
-		if err == nil || slices.ContainsFunc(keep, func(size int64) bool { return size/tileWidth == n }) {
-			continue
-		}
-		if err := s.Root.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		if n%1000 == 999 {
-			_ = s.Root.Remove(path.Dir(name)) // only if it is empty
-		}
-	}
-	return nil
+	return errors.Join(f.Sync(), f.Close())
 }

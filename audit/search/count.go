@@ -110,10 +110,7 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 	}
 	c, m, open := new(Counts), newMatcher(q.Filter), intents{}
 	q.After, q.Before = q.Filter.narrow(q.After, q.Before)
-	w, err := newWalk(log, &c.Progress, q.After, q.Before, false)
-	if err != nil {
-		return nil, err
-	}
+	w := newWalk(log, &c.Progress, q.After, q.Before, false)
 	g := newGrouper(c, q.By, q.Every, min(cmp.Or(q.Groups, DefaultGroups), MaxGroups), min(cmp.Or(q.Bytes, maxGroupBytes), maxGroupBytes))
 	n := &counting{walk: w, matcher: m, grouper: g, open: open}
 	// Waiting right after a block that did not fit could use up the time of every page.

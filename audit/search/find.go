@@ -55,12 +55,9 @@ func Find(ctx context.Context, log *audit.Log, q Query) (*Result, error) {
 	}
 	r, m := &Result{Hits: []Hit{}}, newMatcher(q.Filter)
 	q.After, q.Before = q.Filter.narrow(q.After, q.Before)
-	w, err := newWalk(log, &r.Progress, q.After, q.Before, q.NewestFirst)
-	if err != nil {
-		return nil, err
-	}
+	w := newWalk(log, &r.Progress, q.After, q.Before, q.NewestFirst)
 	limit, room := min(cmp.Or(q.Limit, DefaultLimit), MaxLimit), min(cmp.Or(q.Bytes, DefaultBytes), MaxBytes)
-	err = w.run(ctx, m, func(batch []audit.Entry) {
+	err := w.run(ctx, m, func(batch []audit.Entry) {
 		hits := m.hits(batch)
 		if q.NewestFirst {
 			slices.Reverse(hits)

@@ -75,10 +75,7 @@ func (t *Totals) update(ctx context.Context) error {
 		if t.mac(nil) == "" {
 			return errSealed
 		}
-		segments, err := t.log.Archived()
-		if err != nil {
-			return err
-		}
+		segments := t.log.Archived()
 		if err := t.load(segments); err != nil {
 			return err
 		}

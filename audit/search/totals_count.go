@@ -32,14 +32,15 @@ func (n *counting) scanTo(ctx context.Context, last uint64) error {
 // addTrees counts up to the end of the last usable block, and prefers larger blocks.
 func (n *counting) addTrees(ctx context.Context, trees []blockTree) error {
 	for _, b := range trees {
-		if b.Seqs.To < n.next || b.Seqs.From > n.walk.seqs.To {
+		// A scan skips the segments of another period more cheaply than canUse could check their stamps.
+		if b.Seqs.To < n.next || b.Seqs.From > n.walk.seqs.To || n.outside(b.block) {
 			continue
 		}
 		if n.canUse(b.block) {
 			if err := n.scanTo(ctx, b.Seqs.From-1); err != nil || n.walk.Stopped != "" {
 				return err
 			}
-			if began := time.Now(); n.outside(b.block) || n.addBlock(b.block) {
+			if began := time.Now(); n.addBlock(b.block) {
 				n.next = b.Seqs.To + 1
 				n.walk.passed(b.Seqs.To, b.Newest)
 				if err := n.walk.log.Yield(ctx, time.Since(began), audit.Interactive); err != nil {
@@ -70,7 +71,7 @@ func (n *counting) canUse(b *block) bool {
 	inside := (from.IsZero() || !b.Oldest.Before(from)) && (to.IsZero() || b.Newest.Before(to)) &&
 		(every == 0 || samePeriod(b.Oldest, b.Newest, every))
 	return b.Seqs.From >= n.next && b.Seqs.To <= n.walk.seqs.To &&
-		(inside && b.has(n.detail) || n.outside(b)) && b.current(n.walk.log.Stamp)
+		inside && b.has(n.detail) && b.current(n.walk.log.Stamp)
 }
 
 // addBlock counts all of b or nothing, and reports which. If b might fit on an empty page, but not on this

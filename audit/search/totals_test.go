@@ -226,8 +226,7 @@ func (l *totaledLog) compare(q CountQuery) map[string]Tally {
 // expectComplete checks that intact totals cover exactly the archived segments, and that no other files remain.
 func (l *totaledLog) expectComplete() {
 	l.t.Helper()
-	segments, err := l.Archived()
-	must(l.t, err)
+	segments := l.Archived()
 	var covered []audit.Span
 	for _, b := range *l.totals.trees.Load() {
 		covered = append(covered, b.Seqs)
@@ -287,7 +286,7 @@ func TestTotalsEqualAScan(t *testing.T) {
 			ask(25)
 		}
 		l.expectComplete()
-		if extent, _ := l.Extent(); extent.From == 1 {
+		if l.Extent().From == 1 {
 			t.Error("nothing was pruned")
 		}
 	})
@@ -359,8 +358,7 @@ func TestTotalsAreBuiltOnlyFromTheStampedFile(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := signedLog(t)
-		segments, err := l.Archived()
-		must(t, err)
+		segments := l.Archived()
 		clear(l.totals.blocks)
 		must(t, l.totals.build(t.Context(), audit.Archived{Span: segments[0].Span, Stamp: segments[1].Stamp}, segments[0].Span))
 		if len(l.totals.blocks) != 0 {

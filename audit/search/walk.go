@@ -24,11 +24,8 @@ type walk struct {
 	holes    []audit.Hole // passed so far; run puts them into Progress
 }
 
-func newWalk(log *audit.Log, p *Progress, after, before uint64, backward bool) (*walk, error) {
-	e, err := log.Extent()
-	if err != nil {
-		return nil, err
-	}
+func newWalk(log *audit.Log, p *Progress, after, before uint64, backward bool) *walk {
+	e := log.Extent()
 	p.Covers = Coverage{FirstSeq: e.From, LastSeq: e.To, Oldest: e.Oldest, Newest: e.Now}
 	w := &walk{Progress: p, log: log, seqs: audit.Span{From: min(after, e.To) + 1, To: e.To}, backward: backward, after: after}
 	if before != 0 {
@@ -37,7 +34,7 @@ func newWalk(log *audit.Log, p *Progress, after, before uint64, backward bool) (
 	if p.Cursor = after; backward {
 		p.Cursor = w.seqs.To + 1
 	}
-	return w, nil
+	return w
 }
 
 func (w *walk) includes(seq uint64) bool { return w.seqs.From <= seq && seq <= w.seqs.To }

@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -19,7 +18,8 @@ const (
 	minRest    = 10 * time.Minute
 	maxRest    = 7 * 24 * time.Hour
 
-	recentRecords = 200_000 // a self-check looks at these first
+	recentRecords = 200_000    // a self-check looks at these first
+	partRecords   = 10_000_000 // a restart makes it repeat at most these, which take a few minutes
 
 	// A self-check reads promptRecords without pausing. After that, it pauses pauseFactor times as long as it
 	// works, and so uses a tenth of one core. maxPause keeps a stalled read from causing a long pause.
@@ -132,13 +132,9 @@ func (s *Service) checkAll(ctx context.Context, run *selfCheck) error {
 			return err
 		}
 	}
-	problems := 0
-	for _, t := range slices.Backward(s.Local(v)) {
-		c, err := s.Check(ctx, t, all)
-		if err != nil {
-			return err
-		}
-		problems += len(c.Problems)
+	problems, err := s.CheckInParts(ctx, partRecords, all)
+	if err != nil {
+		return err
 	}
 	s.say.Log(level, "the self-check of the audit log has finished", "records_read", run.records, "problems", problems,
 		"duration", time.Since(began).Round(time.Millisecond))

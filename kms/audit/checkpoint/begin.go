@@ -28,11 +28,10 @@ func (s *Service) resume(ctx context.Context, v *replica.View) (*replica.View, *
 	if s.beginning != nil && v.Trees.ByID(s.beginning.ID) != nil {
 		s.resumed, s.beginning = s.beginning.ID, nil
 	}
-	var err error
 	switch {
 	case s.beginning != nil: // its proposal failed, and its first record is written
 	case t == nil:
-		s.beginning, err = s.firstTree(v)
+		s.beginning = s.firstTree(v)
 	default:
 		edge, problem, err := s.edgeOf(ctx, v, t)
 		if err != nil || problem == nil {
@@ -42,9 +41,7 @@ func (s *Service) resume(ctx context.Context, v *replica.View) (*replica.View, *
 			return nil, nil, err
 		}
 	}
-	if err == nil {
-		v, err = s.propose(ctx, s.beginning)
-	}
+	v, err := s.propose(ctx, s.beginning)
 	if translate.Refusal(err) != "" {
 		s.beginning = nil
 	}
@@ -115,11 +112,8 @@ func (s *Service) newTree() *auditstate.BeginTree {
 
 // firstTree plans the first tree of this incarnation of the node. It adopts the records on disk that
 // no other tree has.
-func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
-	on, err := s.log.Extent()
-	if err != nil {
-		return nil, err
-	}
+func (s *Service) firstTree(v *replica.View) *auditstate.BeginTree {
+	on := s.log.Extent()
 	begin := s.newTree()
 	begin.First, begin.Pruned = on.From, on.From-1
 	if earlier := s.Local(v); len(earlier) > 0 {
@@ -133,16 +127,13 @@ func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
 	if begin.Adopted < begin.First {
 		begin.Adopted = 0
 	}
-	return begin, nil
+	return begin
 }
 
 // nextTree plans the tree that follows t, and writes its first record. It takes no record from disk,
 // since whoever ended t may have written it.
 func (s *Service) nextTree(v *replica.View, t *auditstate.Tree, problem *auditstate.Problem) (*auditstate.BeginTree, error) {
-	on, err := s.log.Extent()
-	if err != nil {
-		return nil, err
-	}
+	on := s.log.Extent()
 	begin := s.newTree()
 	first := &audit.Record{
 		Type: audit.TypeNode, Operation: opTree, Outcome: audit.OutcomeOK, Detail: describeProblem(*problem).String(),

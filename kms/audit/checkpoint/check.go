@@ -6,19 +6,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/merkle"
-	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
 
-// Options narrows a comparison. The zero value compares all records at full speed.
+// Options narrows a comparison. The zero value compares all records at full speed. If the tiles are damaged, a
+// comparison may cover more records than it was asked to.
 type Options struct {
 	From  uint64 // first seq; 0 for the oldest record that is not pruned
-	To    uint64 // the comparison ends at the first known head that covers this seq; 0 for the latest
+	To    uint64 // last seq; 0 for that of the latest head
 	Paced bool   // yield to requests
 
 	// Visit, if set, gets each line that is compared, without its line break. It may get a line more
@@ -32,17 +29,18 @@ type Options struct {
 type Check struct {
 	Tree     *auditstate.Tree
 	Time     time.Time
-	Seqs     wire.AuditSeqs // what was compared; From exceeds To if nothing was
+	Seqs     wire.AuditSeqs // see merkle.Result; From exceeds To if nothing was compared
 	Problems []wire.AuditProblem
 	Unhashed []wire.AuditSeqs // records that stand in the place of placeholders
 
+	whole    bool // it covered all records that weren't pruned
 	derived  bool
 	tilesErr error // why tiles could not be read or repaired
 }
 
 // Check compares this node's files with one of its Local trees, repairs the tiles, and has the cluster
-// record new problems as findings. After a full comparison, the cluster also records which findings were
-// repaired. If recording fails, the result is returned with the error.
+// record new problems as findings. The cluster also records which findings were repaired.
+// If recording fails, the result is returned with the error.
 func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Check, error) {
 	v, err := s.view()
 	if err != nil {
@@ -50,8 +48,9 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 	}
 	held := cmp.Or(v.Trees.ByID(t.ID), t) // its findings may be newer than those of t, and are older than the comparison
 	c, err := s.compare(ctx, v, t, o)
-	if err == nil && o.From > t.First && !c.derived {
-		o.From = 0 // the fault may lie in the tiles that it started from
+	if err == nil && !c.whole && !c.derived {
+		// The fault may lie in the tiles that it started from. This can't be resumed after a restart, so it doesn't pause.
+		o = Options{Paced: o.Paced, Visit: o.Visit}
 		c, err = s.compare(ctx, v, t, o)
 	}
 	if err != nil {
@@ -61,7 +60,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 		s.say.Warn("hash tiles of the audit log cannot be read or repaired", "tree", t.ID, "error", c.tilesErr)
 	}
 	if len(unknown(held, c.Seqs, c.Problems...)) > 0 {
-		// A finding is permanent, so rule out that logrotate or pruning moved a file under the reader.
+		// A finding is permanent, so rule out that logrotate moved a file under the reader.
 		// The state must be the leader's too, since it says what was pruned.
 		if v, err = s.latest(ctx); err != nil {
 			return c, err
@@ -72,9 +71,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 		if err != nil {
 			return nil, err
 		}
-		again.Problems = slices.DeleteFunc(again.Problems, func(p wire.AuditProblem) bool {
-			return !slices.ContainsFunc(c.Problems, func(q wire.AuditProblem) bool { return p.From <= q.To && q.From <= p.To })
-		})
+		again.Problems = confirmed(c.Problems, again)
 		c = again
 		s.recording.Lock()
 		outdated := s.repaired.Load() != repaired
@@ -89,13 +86,31 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 			return c, err
 		}
 	}
-	if o.From > t.First || o.To != 0 {
-		return c, nil
+	if c.whole {
+		s.setLastCheck(c)
 	}
-	s.mu.Lock()
-	s.checked[t.ID] = c
-	s.mu.Unlock()
 	return c, s.reportRepairs(ctx, t, repairs(held.Findings, c))
+}
+
+// confirmed returns the problems that a second comparison has found again, and those that it couldn't look for because
+// their records have been pruned since. Otherwise, pruning would hide an edit that was already seen (invariant 1).
+func confirmed(first []wire.AuditProblem, second *Check) (problems []wire.AuditProblem) {
+	for _, p := range first {
+		if p.From < second.Seqs.From && !overlapsAny(p.AuditSeqs, second.Problems) {
+			problems = append(problems, p)
+		}
+	}
+
+	for _, p := range second.Problems {
+		if overlapsAny(p.AuditSeqs, first) {
+			problems = append(problems, p)
+		}
+	}
+	return problems
+}
+
+func overlapsAny(seqs wire.AuditSeqs, problems []wire.AuditProblem) bool {
+	return slices.ContainsFunc(problems, func(p wire.AuditProblem) bool { return p.From <= seqs.To && seqs.From <= p.To })
 }
 
 // Repair rebuilds the tiles of a Local tree, unless the last comparison showed that it cannot. That may
@@ -127,7 +142,14 @@ func (s *Service) Repair(ctx context.Context, t *auditstate.Tree) error {
 	return errBusy
 }
 
-// LastCheck returns the last comparison of a whole tree in this process, or nil.
+func (s *Service) setLastCheck(c *Check) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.checked[c.Tree.ID] = c
+}
+
+// LastCheck returns the last comparison of a whole tree in this process, or nil. For one that was made in parts, only
+// Tree and Time are set.
 func (s *Service) LastCheck(id string) *Check {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,82 +183,4 @@ func (s *Service) Report(ctx context.Context, t *auditstate.Tree, problems ...au
 	}
 	_, err := s.propose(ctx, &auditstate.AddFindings{Tree: t.ID, Problems: problems})
 	return err
-}
-
-// compare is Check without findings.
-func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tree, o Options) (*Check, error) {
-	current := s.current(v)
-	if current == nil {
-		current = t
-	}
-	heads := auditproof.Heads(s.described(v, t))
-	for o.To != 0 && len(heads) > 1 && t.First+uint64(heads[len(heads)-2].N) > o.To {
-		heads = heads[:len(heads)-1]
-	}
-	for {
-		from := max(o.From, s.pruned(current)+1)
-		var tilesErr error
-		pass := func(repair *merkle.Result) (*merkle.Comparison, *merkle.Result, error) {
-			c := s.log.Tree(t.ID).Compare(t.First, from, heads)
-			c.Repair(repair)
-			err := s.log.Lines(ctx, audit.Span(c.Seqs()), audit.Pace{Yield: o.Paced, Pause: o.pause}, func(seq uint64, line []byte) {
-				if c.Line(seq, line); o.Visit != nil && c.Seqs().Has(seq) {
-					o.Visit(seq, line)
-				}
-			})
-			if err != nil {
-				return nil, nil, err
-			}
-			r, err := c.Finish()
-			// Whoever changes a record must not get away by blocking a tile, or by filling the disk.
-			if tilesErr = cmp.Or(tilesErr, err); r.Derived || repair != nil || audit.Unreadable(err) {
-				err = nil
-			}
-			return c, r, err
-		}
-		c, r, err := pass(nil)
-		if err != nil {
-			return nil, err
-		}
-		if s.pruned(current) >= from && (len(r.Problems) > 0 || r.Stale) {
-			o.pause = nil // pruning has overtaken the comparison, and could overtake a paced one every time
-			continue
-		}
-		if r.Stale && r.Derived {
-			if _, _, err := pass(r); err != nil {
-				return nil, err
-			}
-		}
-		if err := s.markMissing(ctx, r); err != nil {
-			return nil, err
-		}
-		dropDriftingDigests(v, t, r.Problems)
-		if cut := cutOf(t); cut != nil && cut.Seqs.To >= from {
-			r.Problems = append(r.Problems, describeProblem(*cut))
-		}
-		return &Check{Tree: t, Time: clock.Now(), Seqs: c.Seqs(), Problems: r.Problems, Unhashed: r.Unhashed, derived: r.Derived, tilesErr: tilesErr}, nil
-	}
-}
-
-// markMissing sorts out the removed records that the log lists as missing.
-func (s *Service) markMissing(ctx context.Context, r *merkle.Result) error {
-	var gaps audit.Span
-	for _, p := range r.Problems {
-		if p.Kind == wire.AuditRemoved {
-			if gaps.To = p.To; gaps.From == 0 {
-				gaps.From = p.From
-			}
-		}
-	}
-	if gaps.From == 0 {
-		return nil
-	}
-	missing, err := s.log.RecordedMissing(ctx, gaps)
-	for _, seqs := range missing {
-		r.Reclassify(wire.AuditSeqs(seqs), wire.AuditMissing)
-	}
-	if err != nil && ctx.Err() == nil { // a file that stops the search must not stop the finding
-		s.say.Warn("could not check the audit log for reports of missing records", "error", err)
-	}
-	return ctx.Err()
 }

@@ -2,11 +2,9 @@ package checkpoint
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
-	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/signet-kms/signet/audit"
@@ -62,6 +60,10 @@ func (s *Service) current(v *replica.View) *auditstate.Tree {
 
 // grow adds the synced records to the tree, and proposes its new head.
 func (s *Service) grow(ctx context.Context, v *replica.View) (*replica.View, error) {
+	if err := s.recallPruning(); err != nil {
+		return nil, err
+	}
+
 	v, edge, err := s.resume(ctx, v)
 	if err != nil {
 		return nil, err
@@ -90,7 +92,7 @@ func (s *Service) grow(ctx context.Context, v *replica.View) (*replica.View, err
 	if v, err = s.propose(ctx, cmd); err != nil {
 		return nil, err
 	}
-	if cmd.Pruned > t.Pruned || len(cmd.ReadBack) > 0 {
+	if cmd.Pruned > t.Pruned {
 		s.log.Prune()
 	}
 	return v, nil
@@ -146,56 +148,6 @@ func (s *Service) readBack(ctx context.Context, seqs audit.Span, edge *merkle.Ed
 		}
 	}
 	return nil
-}
-
-// pruneTiles removes the tiles of leaves whose records are pruned, in all trees of this directory.
-func (s *Service) pruneTiles(v *replica.View, current *auditstate.Tree) {
-	if current.Pruned == 0 {
-		return
-	}
-	on, err := s.log.Extent()
-	if err != nil {
-		return
-	}
-	gone := min(current.Pruned, on.From-1)
-	for _, t := range s.Local(v) {
-		if gone < t.First {
-			continue
-		}
-		keep := []int64{t.Head.Size}
-		for _, h := range t.Earlier {
-			keep = append(keep, h.Size)
-		}
-		if s.HeldSizes != nil {
-			keep = append(keep, s.HeldSizes(t)...)
-		}
-		store, last := s.log.Tree(t.ID), s.tiles[t.ID]
-		to := max(last.to, min(int64(gone-t.First+1), t.Head.Size))
-		var err error
-		if last.to < to {
-			err = store.Prune(last.to, to, keep)
-		}
-		for _, size := range last.kept { // an earlier pass left their tiles
-			if size < last.to && !slices.Contains(keep, size) {
-				err = errors.Join(err, store.Prune(size, min(size+torchwood.TileWidth, to), keep))
-			}
-		}
-		if err != nil {
-			s.say.Warn("could not delete the hash files of pruned audit records", "error", err)
-		}
-		s.tiles[t.ID] = prunedTiles{to, keep}
-	}
-}
-
-// prunedTiles describes the latest pass of pruneTiles over a tree.
-type prunedTiles struct {
-	to   int64   // the pass covered the leaves below this index
-	kept []int64 // the tree sizes whose tiles it left
-}
-
-// pruned returns the highest seq that may be gone.
-func (s *Service) pruned(current *auditstate.Tree) uint64 {
-	return max(current.Pruned, s.pruning.Load())
 }
 
 // Local returns the trees whose files this node should have, oldest first: its current one, and

@@ -46,6 +46,9 @@ func (s *Service) publish(v *replica.View, current *auditstate.Tree) error {
 				*d = *stated
 			}
 			d.Findings = findings
+			if t == current {
+				d.Pruned = max(d.Pruned, s.pruning.Load()) // see signPruning
+			}
 		})
 		if err != nil {
 			return err

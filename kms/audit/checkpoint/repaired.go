@@ -17,6 +17,14 @@ func repairs(findings []auditstate.Finding, c *Check) (all []auditstate.Repaired
 		if f.Problem.Kind == wire.AuditCut || f.Problem.Kind == wire.AuditForked { // the files cannot disprove these
 			continue
 		}
+
+		// A finding may have been widened over intact records. A partial comparison would mistake those for repairs.
+		seqs := wire.AuditSeqs(f.Problem.Seqs)
+		allIntact := c.Seqs.Has(seqs.From) && c.Seqs.Has(seqs.To) && !overlapsAny(seqs, c.Problems)
+		if !c.whole && !allIntact {
+			continue
+		}
+
 		bad := slices.Clone(c.Unhashed)
 		for _, p := range c.Problems {
 			// An extra or misplaced line does not keep the record itself from being back.

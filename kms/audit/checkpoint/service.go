@@ -52,7 +52,7 @@ type Service struct {
 	appended  uint64                 // the value of audit.Log.Appended that the cluster has on record
 	tiles     map[string]prunedTiles // by the tree's ID
 
-	pruning atomic.Uint64 // highest seq that this process has wanted to prune
+	pruning atomic.Uint64 // highest seq that this process has declared as pruned, or is about to
 	waiting atomic.Int64  // since when records have been without a checkpoint, in Unix nanoseconds; 0 if none are
 
 	recording sync.Mutex    // held while a comparison has the cluster record findings or repairs
@@ -77,7 +77,7 @@ func New(n *node.Node) *Service {
 // Run makes a checkpoint every ten seconds while the log grows. It makes one immediately after an unseal,
 // and when the log fails, because the node may then be restarted and forget what it wrote.
 func (s *Service) Run(ctx context.Context) {
-	var serving, head, appended uint64
+	var serving, head, appended, pruned uint64
 	var failing bool
 	var due time.Time
 	var logged string
@@ -86,6 +86,11 @@ func (s *Service) Run(ctx context.Context) {
 		if now != serving {
 			serving, due, logged = now, time.Time{}, ""
 			s.waiting.Store(0)
+			s.log.Prune() // a sealed node puts that off
+		}
+		if segments := s.log.Stats().Pruned; segments != pruned {
+			pruned = segments
+			due = time.Time{} // a checkpoint frees the tiles of the pruned records
 		}
 		if seq, fails := s.log.Appended(), s.log.Err() != nil; seq != appended || fails != failing {
 			appended, failing, due = seq, fails, time.Time{}
@@ -161,16 +166,6 @@ func (s *Service) Final() {
 		s.say.Warn("could not create a checkpoint for the newest audit records; "+
 			"they will be hashed from disk after the next unseal", "error", err)
 	}
-}
-
-// announcePruning reports whether the cluster knows that the records up to last will be pruned, or
-// need not know. If space is short they go regardless, and the next checkpoint of this process tells.
-func (s *Service) announcePruning(last uint64) bool {
-	s.pruning.Store(max(last, s.pruning.Load())) // only the archiver writes it
-	ctx, cancel := context.WithTimeout(s.node.Running, finalWait)
-	defer cancel()
-	t, err := s.step(ctx)
-	return err == nil && t.Pruned >= last || errors.Is(err, errs.ClusterLevel) || errors.Is(err, errs.Sealed) && !s.log.HasTree()
 }
 
 // view returns the state, if it has trees.

@@ -79,10 +79,7 @@ func (s *Service) ownSignatures(ctx context.Context, q signatureQuery) (signatur
 	ctx, cancel := context.WithTimeout(ctx, searchTime)
 	defer cancel()
 
-	extent, err := s.node.Audit.Extent()
-	if err != nil {
-		return signatureRecords{}, err
-	}
+	extent := s.node.Audit.Extent()
 	seqs := extent.Span
 	if extent.Oldest.After(q.Since) {
 		seqs.From = 1 // the scan then reports pruned records as a hole
@@ -93,7 +90,7 @@ func (s *Service) ownSignatures(ctx context.Context, q signatureQuery) (signatur
 		found:    signatureRecords{Seqs: map[string]uint64{}},
 		withheld: map[string]bool{},
 	}
-	err = s.node.Audit.Scan(ctx, audit.Scan{
+	err := s.node.Audit.Scan(ctx, audit.Scan{
 		Seqs:      seqs,
 		Backward:  true,
 		Since:     q.Since,

@@ -52,8 +52,9 @@ func (s *Service) ownConsistency(ctx context.Context, req wire.AuditConsistencyR
 		return wire.AuditConsistency{Why: wire.AuditNodeReplaced}, nil
 	}
 	var proof tlog.TreeProof
-	pruned := t.First+uint64(req.From)-1 <= local[len(local)-1].Pruned
-	err = s.withTiles(ctx, t, !pruned && checkpoint.InPlace(t) == t, func(store merkle.Store) error {
+	pruned := func() bool { return t.First+uint64(req.From)-1 <= s.checkpoints.Pruned() }
+	repairable := func() bool { return !pruned() && checkpoint.InPlace(t) == t }
+	err = s.withTiles(ctx, t, repairable, func(store merkle.Store) error {
 		_, root, err := store.ProveTree(t.Head.Tree(), req.To)
 		if err == nil {
 			proof, _, err = store.ProveTree(tlog.Tree{N: req.To, Hash: root}, req.From)
@@ -63,7 +64,7 @@ func (s *Service) ownConsistency(ctx context.Context, req wire.AuditConsistencyR
 	switch {
 	case errors.Is(err, errs.Busy):
 		return wire.AuditConsistency{Why: wire.AuditNodeUnavailable}, nil
-	case errors.Is(err, merkle.ErrTiles) && pruned:
+	case errors.Is(err, merkle.ErrTiles) && pruned():
 		return wire.AuditConsistency{Why: wire.AuditPruned}, nil
 	case errors.Is(err, merkle.ErrTiles):
 		return wire.AuditConsistency{Why: wire.AuditRewritten}, nil

@@ -23,6 +23,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
+const wasPruned = "is no longer available: " + audit.HolePruned
+
 // receiptAnswer has a receipt, or one reason against it.
 type receiptAnswer struct {
 	Receipt      string `json:"receipt,omitempty"`
@@ -92,8 +94,9 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	if seq > current.Last() {
 		return receiptAnswer{Later: fmt.Sprintf("isn't covered by a checkpoint yet, because the latest one ends at seq %d; try again in a moment", current.Last())}, nil
 	}
-	if seq <= current.Pruned {
-		return receiptAnswer{Absent: "is no longer available: " + audit.HolePruned}, nil
+	pruned := func() bool { return seq <= s.checkpoints.Pruned() }
+	if pruned() {
+		return receiptAnswer{Absent: wasPruned}, nil
 	}
 	v, err := s.view()
 	if err != nil {
@@ -109,6 +112,8 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	switch {
 	case err != nil:
 		return out, err
+	case e.Hole != nil && pruned():
+		return receiptAnswer{Absent: wasPruned}, nil
 	case e.Hole != nil && t == nil:
 		return receiptAnswer{Absent: "is no longer available: " + e.Hole.Cause}, nil
 	case e.Hole != nil && e.Hole.Cause == audit.HoleDamaged:
@@ -132,13 +137,16 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 	}
 	var proof tlog.RecordProof
 	var leaf tlog.Hash
-	err = s.withTiles(ctx, t, true, func(store merkle.Store) (err error) {
+	retained := func() bool { return seq > s.checkpoints.Pruned() }
+	err = s.withTiles(ctx, t, retained, func(store merkle.Store) (err error) {
 		proof, leaf, err = store.ProveRecord(t.Head.Tree(), index)
 		return err
 	})
 	switch {
 	case errors.Is(err, errs.Busy):
 		return receiptAnswer{Later: "can't be proved until the node has rebuilt its stored hashes; try again later"}, nil
+	case errors.Is(err, merkle.ErrTiles) && !retained():
+		return receiptAnswer{Absent: wasPruned}, nil
 	case errors.Is(err, merkle.ErrTiles):
 		return receiptAnswer{Contradicted: "cannot be proved, because the audit log and its stored hashes don't match the signed checkpoint"}, nil
 	case err != nil:
@@ -161,11 +169,11 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 	return receiptAnswer{Receipt: string(text), Witnesses: cosigned.Witnesses}, nil
 }
 
-// withTiles runs read. If the tiles do not lead to the tree's head and repair is set, it has them rebuilt,
+// withTiles runs read. If the tiles do not lead to the tree's head and are repairable, it has them rebuilt,
 // and runs read again. If that takes long, the error is errs.Busy.
-func (s *Service) withTiles(ctx context.Context, t *auditstate.Tree, repair bool, read func(merkle.Store) error) error {
+func (s *Service) withTiles(ctx context.Context, t *auditstate.Tree, repairable func() bool, read func(merkle.Store) error) error {
 	store := s.node.Audit.Tree(t.ID)
-	if err := read(store); !errors.Is(err, merkle.ErrTiles) || !repair {
+	if err := read(store); !errors.Is(err, merkle.ErrTiles) || !repairable() {
 		return err
 	}
 	if err := s.checkpoints.Repair(ctx, t); err != nil {

@@ -150,10 +150,7 @@ func (s *Service) verify(ctx context.Context, job *verification) error {
 	if err != nil {
 		return err
 	}
-	on, err := s.node.Audit.Extent()
-	if err != nil {
-		return err
-	}
+	on := s.node.Audit.Extent()
 	trees := s.checkpoints.Local(v)
 	verdicts := make([]wire.AuditVerdict, len(trees))
 	covered := on.From - 1

@@ -199,6 +199,8 @@ func (r *reading) proveLine(ctx context.Context, l leaf) (string, error) {
 		switch {
 		case err != nil && !errors.Is(err, merkle.ErrTiles):
 			return "", err
+		case err != nil && l.seq <= r.checkpoints.Pruned(): // the tile was pruned after the record was read
+			return wire.JWTProofNone, nil
 		case err != nil || hash != l.hash:
 			proof = wire.JWTProofFailed
 		case l.seq <= t.Adopted:
@@ -218,7 +220,7 @@ func (r *reading) proveLine(ctx context.Context, l leaf) (string, error) {
 func (r *reading) leafAt(ctx context.Context, t *auditstate.Tree, seq uint64) (tlog.Hash, error) {
 	for {
 		_, hash, err := r.node.Audit.Tree(t.ID).ProveRecord(t.Head.Tree(), int64(seq-t.First))
-		if !errors.Is(err, merkle.ErrTiles) || r.repaired || t.Ended {
+		if !errors.Is(err, merkle.ErrTiles) || r.repaired || t.Ended || seq <= r.checkpoints.Pruned() {
 			return hash, err
 		}
 		r.repaired = true

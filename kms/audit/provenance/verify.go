@@ -100,6 +100,9 @@ func (r *reading) verifyTree(ctx context.Context, t *auditstate.Tree, seqs wire.
 	for _, p := range check.Problems {
 		contradict(p.Kind, p.AuditSeqs)
 	}
+	if check.Seqs.From > seqs.From {
+		lines.next = seqs.From // lines that were read before pruning overtook the comparison may be unproven
+	}
 	if lines.next <= seqs.To && !contradicted {
 		r.doubt(wire.JWTDoubtPruned, lines.next, min(max(lines.next, check.Seqs.From-1), seqs.To), "pruned")
 	}

@@ -142,7 +142,7 @@ func (s *Service) own(ctx context.Context, q question) (answer, error) {
 	switch {
 	case !errors.Is(err, merkle.ErrTiles):
 		return answer{Data: data}, err
-	case tile.L == 0 && t.First+uint64(tile.N+1)*torchwood.TileWidth-1 <= local[len(local)-1].Pruned:
+	case t.First+uint64(tile.N+1)<<(tile.H*(tile.L+1))-1 <= s.checkpoints.Pruned():
 		return answer{Absent: "the tile was pruned with its records"}, nil
 	}
 	return answer{Damaged: true}, nil

@@ -54,10 +54,7 @@ func (n *Node) PruneAuditLog() {
 	first := n.RotateAuditLog()
 	n.KeepSize = 1
 	n.Restart()
-	n.Eventually("pruning", func() bool {
-		on, err := n.Core.Audit.Extent()
-		return err == nil && on.From == first
-	})
+	n.Eventually("pruning", func() bool { return n.Core.Audit.Extent().From == first })
 	n.KeepSize = 0
 	n.Restart()
 	n.Checkpoint()

@@ -29,29 +29,31 @@ type tree struct {
 	heads []tlog.Tree // signed ones, ascending
 }
 
-// compareTrees compares the records with the trees of dir, and adds the results to out. pruned reports
-// whether the node has announced more pruning meanwhile.
-func compareTrees(dir string, copies []string, o verdict.Options, out *verdict.Report, progress func(seq, last uint64) error) (r *audit.Report, pruned bool, err error) {
+// compareTrees compares the records with the trees of dir, and adds the results to out.
+func compareTrees(dir string, copies []string, o verdict.Options, out *verdict.Report, progress func(seq, last uint64) error) (r *audit.Report, err error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	defer root.Close()
 	// The statements come first: in a directory that is in use, the records are then no older.
 	trees, faults, err := openTrees(root, o.Trust)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	out.Faults = faults
-	var h audit.Hashed
+	h := audit.Hashed{Pruned: func() uint64 { return 0 }}
 	var comparisons []*merkle.Comparison
 	var previous, last uint64
 	for _, t := range trees {
 		c := t.store.Compare(t.FirstSeq, t.Pruned+1, t.heads)
+		h.Pruned = func() uint64 { return t.prunedNow(o.Trust) }
+		c.FollowPruning(h.Pruned)
 		if seqs := c.Seqs(); seqs.From <= seqs.To {
-			t.Compared, h.Seqs = &seqs, append(h.Seqs, audit.Span(seqs))
+			h.Seqs = append(h.Seqs, audit.Span(seqs))
 		}
-		comparisons, h.Pruned, last = append(comparisons, c), t.Pruned, max(last, t.LastSeq())
+		comparisons = append(comparisons, c)
+		last = max(last, t.LastSeq())
 	}
 	h.Progress = func(seq uint64) error { return progress(seq, last) }
 	h.Line = func(seq uint64, line []byte) {
@@ -63,26 +65,37 @@ func compareTrees(dir string, copies []string, o verdict.Options, out *verdict.R
 		previous = seq
 	}
 	if r, err = audit.VerifyHashed(dir, copies, h); err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	for i, t := range trees {
 		result, err := comparisons[i].Finish()
 		if err != nil {
-			return nil, false, fmt.Errorf("reading the hash tiles: %w", err)
+			return nil, fmt.Errorf("reading the hash tiles: %w", err)
 		}
 		t.finish(result, r.Listed, max(r.Last, previous))
 		out.Logs = append(out.Logs, t.Log)
 	}
 	if len(trees) == 0 {
-		return r, false, nil
+		return r, nil
 	}
 	trees[len(trees)-1].Committed = r.Last
 	if out.Since, err = continued(trees, o); err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	out.Since = append(out.Since, verdict.Unsaved(out.Logs, o.Since)...)
-	now, _, err := openTrees(root, o.Trust)
-	return r, len(now) > 0 && now[len(now)-1].Pruned != h.Pruned, err
+	return r, nil
+}
+
+// prunedNow returns the highest pruned seq according to the signed statements, which it reads again. A running node
+// updates them before it deletes a segment.
+func (t *tree) prunedNow(trust *auditproof.Trust) uint64 {
+	trees, _, _ := openTrees(t.store.Root, trust) // a statement that can't be read excuses nothing
+	for _, now := range trees {
+		if now.Origin == t.Origin {
+			return max(t.Pruned, now.Pruned)
+		}
+	}
+	return t.Pruned
 }
 
 // openTrees returns the trees of a directory in the order in which they began, and the reasons for
@@ -232,6 +245,9 @@ func (t *tree) finish(result *merkle.Result, listed []audit.Span, last uint64) {
 	}
 	result.Reclassify(wire.AuditSeqs{From: last + 1, To: t.LastSeq()}, wire.AuditCut)
 	t.Done, t.Problems, t.Unhashed = true, result.Problems, result.Unhashed
+	if result.Seqs.From <= result.Seqs.To {
+		t.Compared = &result.Seqs
+	}
 	if cut := t.cut(); cut != nil && cut.To > t.Pruned {
 		t.Problems = append(t.Problems, *cut)
 	}
@@ -254,7 +270,7 @@ func continued(trees []*tree, o verdict.Options) (all []verdict.Since, err error
 	for _, saved := range o.Since {
 		began := slices.IndexFunc(o.Since, func(s auditproof.SavedCheckpoint) bool { return s.Origin == saved.Origin })
 		if i := find(saved); i >= 0 {
-			s, err := trees[i].Continues(saved, o.Trust, func() (wire.AuditConsistency, error) { return trees[i].prove(saved.N) })
+			s, err := trees[i].Continues(saved, o.Trust, func() (wire.AuditConsistency, error) { return trees[i].prove(saved.N, o.Trust) })
 			if err != nil {
 				return nil, err
 			}
@@ -267,10 +283,10 @@ func continued(trees []*tree, o verdict.Options) (all []verdict.Since, err error
 }
 
 // prove returns the consistency proof from an earlier size, as the node would.
-func (t *tree) prove(size int64) (out wire.AuditConsistency, err error) {
+func (t *tree) prove(size int64, trust *auditproof.Trust) (out wire.AuditConsistency, err error) {
 	proof, _, err := t.store.ProveTree(auditproof.TreeOf(t.AuditTreeHead), size)
 	switch {
-	case errors.Is(err, merkle.ErrTiles) && t.FirstSeq+uint64(size)-1 <= t.Pruned:
+	case errors.Is(err, merkle.ErrTiles) && t.FirstSeq+uint64(size)-1 <= t.prunedNow(trust):
 		return wire.AuditConsistency{Why: wire.AuditPruned}, nil
 	case errors.Is(err, merkle.ErrTiles):
 		return wire.AuditConsistency{Why: wire.AuditRewritten}, nil

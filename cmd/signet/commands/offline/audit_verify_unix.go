@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,10 +70,7 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		}
 		return ctx.Err()
 	}
-	r, trees, moved, err := verifyOnce(dir, copies, o, progress)
-	if err == nil && moved && trees.Err() != nil {
-		r, trees, _, err = verifyOnce(dir, copies, o, progress)
-	}
+	r, trees, err := verifyLive(dir, copies, o, progress)
 	if errors.Is(err, fs.ErrNotExist) {
 		return cli.WithHints(err, "the audit directory is <data_dir>/audit, unless the configuration has a path in its audit block")
 	}
@@ -130,19 +128,52 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 	return trees.Err()
 }
 
-// verifyOnce reads the files once. moved reports whether a running node has rotated or pruned meanwhile,
-// which can make records seem absent.
-func verifyOnce(dir string, copies []string, o verdict.Options, progress func(seq, last uint64) error) (r *audit.Report, trees *verdict.Report, moved bool, err error) {
+// verifyLive reads the files a second time if they failed while a running node rotated them, which can make records
+// seem absent. The first result stands if pruning has removed its evidence since.
+func verifyLive(dir string, copies []string, o verdict.Options, progress func(seq, last uint64) error) (*audit.Report, *verdict.Report, error) {
+	first, firstTrees, err := verifyOnce(dir, copies, o, progress)
+	if err != nil || !first.Rotated || firstTrees.Err() == nil {
+		return first, firstTrees, err
+	}
+
+	second, secondTrees, err := verifyOnce(dir, copies, o, progress)
+	if err == nil && firstBadSeq(first, firstTrees) <= second.Pruned {
+		return first, firstTrees, nil
+	}
+	return second, secondTrees, err
+}
+
+// firstBadSeq returns the lowest seq of a missing, damaged, or changed record, or the highest possible seq.
+func firstBadSeq(r *audit.Report, trees *verdict.Report) uint64 {
+	seq := uint64(math.MaxUint64)
+	for _, gap := range r.Missing {
+		seq = min(seq, gap.From)
+	}
+	for _, damage := range r.Damage {
+		if corrupt, ok := errors.AsType[*audit.CorruptError](damage); ok && corrupt.Seq != 0 {
+			seq = min(seq, corrupt.Seq)
+		}
+	}
+	for _, l := range trees.Logs {
+		for _, p := range l.Problems {
+			seq = min(seq, p.From)
+		}
+	}
+	return seq
+}
+
+// verifyOnce reads the files once.
+func verifyOnce(dir string, copies []string, o verdict.Options, progress func(seq, last uint64) error) (r *audit.Report, trees *verdict.Report, err error) {
 	if trees = new(verdict.Report); o.Trust == nil {
 		r, err = audit.Verify(dir, copies, func(_ []byte, rec audit.Parsed) error { return progress(rec.Seq, 0) })
 	} else {
-		r, moved, err = compareTrees(dir, copies, o, trees, progress)
+		r, err = compareTrees(dir, copies, o, trees, progress)
 	}
 	if err != nil {
-		return nil, nil, false, err
+		return nil, nil, err
 	}
 	trees.Judge(o, r.Err() == nil)
-	return r, trees, moved || r.Rotated, nil
+	return r, trees, nil
 }
 
 // copyHints returns the innocent causes that absent records can have in a copy.

@@ -163,9 +163,7 @@ func TestAnEndedTreeIsCheckedWithoutItsDirectory(t *testing.T) {
 func TestASealedNodePutsPruningOff(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	if n.Core.Audit.Stats().Free < 2<<30 {
-		t.Skip("pruning does not wait on a short disk")
-	}
+	n.Checkpoint()
 	n.AddRecords(10)
 	n.RotateAuditLog()
 	n.Succeeds(n.Close())
