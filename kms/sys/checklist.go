@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -126,7 +127,7 @@ func (s *Service) askForSetups(ctx context.Context) ([]node.Answer[setupReport],
 func (s *Service) reportSetup(context.Context, struct{}) (setupReport, error) {
 	seal := s.sealing.SealStatus()
 	return setupReport{
-		AuditRetention: s.cfg.Audit.KeepFor > 0 || s.cfg.Audit.KeepSize > 0,
+		AuditRetention: s.audit.Retention() != audit.Retention{},
 		AuditSink:      len(s.cfg.AuditSinks) > 0,
 		AutoUnseal:     seal.Recovery && !seal.Migration,
 	}, nil

@@ -96,6 +96,7 @@ func reloadOnHangup(hangups <-chan os.Signal, cfg *config.Config, logger hclog.L
 			service.Sys.RotateAuditLogOnSignal()
 			if !cfg.Dev {
 				cfg.Reload(logger)
+				service.Core.Audit.SetRetention(cfg.Retention())
 			}
 		}
 	}()

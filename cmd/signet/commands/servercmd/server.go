@@ -105,8 +105,8 @@ address, such as 0.0.0.0:8200 in a container. Without --data-dir, its data is
 deleted when it exits.
 
 The node reloads its TLS certificate when the files change. On SIGHUP, it
-reloads the certificate and the log level immediately, and rotates the audit
-log.
+reloads the certificate, the log level, and the audit log's retention
+immediately, and rotates the audit log.
 
 Once it is listening, the node prints one line on stdout: signet ready addr=… sealed=…`,
 		Example: "  signet server --config /etc/signet/signet.hcl --check\n  signet server --config /etc/signet/signet.hcl\n  signet server --dev --dev-root-token root",

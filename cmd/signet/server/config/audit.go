@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -34,8 +35,9 @@ type auditConfig struct {
 	Witnesses []*witnessConfig `hcl:"witness,block"`
 
 	parsed    audit.Options
-	sinks     []ship.Sink       // one for each of Sinks
-	witnesses []witness.Witness // one for each of Witnesses
+	reloaded  atomic.Pointer[audit.Retention] // replaces the retention in parsed
+	sinks     []ship.Sink                     // one for each of Sinks
+	witnesses []witness.Witness               // one for each of Witnesses
 }
 
 // Size limits for the audit log, in bytes. A segment is one log file. When logrotate moves a
@@ -77,8 +79,20 @@ func (c *Config) completeAudit() error {
 	return found
 }
 
+// Retention returns the audit log's retention, as of the last successful reload.
+func (c *Config) Retention() audit.Retention {
+	if r := c.Audit.reloaded.Load(); r != nil {
+		return *r
+	}
+	return audit.Retention{KeepSize: c.Audit.parsed.KeepSize, KeepFor: c.Audit.parsed.KeepFor}
+}
+
 func (a *auditConfig) options(logger hclog.Logger) audit.Options {
 	o := a.parsed
+	if r := a.reloaded.Load(); r != nil {
+		o.KeepSize = r.KeepSize
+		o.KeepFor = r.KeepFor
+	}
 	o.Logger = logger.Named("audit")
 	return o
 }

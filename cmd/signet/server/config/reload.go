@@ -13,9 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 )
 
-// Reload rereads the configuration file, and updates the log level and the TLS certificate. The two
-// updates are independent, so that an unrelated error in the file does not block a renewed
-// certificate.
+// Reload rereads the configuration file, and updates the log level, the TLS certificate, and [Config.Retention]. An
+// unrelated error in the file doesn't block a renewed certificate. It does block a new retention, which deletes records.
 func (c *Config) Reload(logger hclog.Logger) {
 	fresh := &Config{file: c.file}
 	fileErr := fresh.read()
@@ -32,6 +31,7 @@ func (c *Config) Reload(logger hclog.Logger) {
 		logger.Warn("check the configuration", "what", warning)
 	}
 	if fileErr == nil {
+		c.Audit.reloaded.Store(new(fresh.Retention()))
 		if names := c.needsRestart(fresh); names != nil {
 			logger.Warn("these changes need a restart, and are not in effect", "settings", strings.Join(names, ", "))
 		}
@@ -67,9 +67,10 @@ func (c *Config) needsRestart(fresh *Config) (names []string) {
 		}
 		return all
 	}
+	reloadable := []string{"log_level", "listener.tls_cert_file", "listener.tls_key_file", "audit.keep_size", "audit.keep_for"}
 	running, wanted := settings(c), settings(fresh)
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(running)), slices.Collect(maps.Keys(wanted))) {
-		if running[name] != wanted[name] && !slices.Contains([]string{"log_level", "listener.tls_cert_file", "listener.tls_key_file"}, name) {
+		if running[name] != wanted[name] && !slices.Contains(reloadable, name) {
 			names = append(names, name)
 		}
 	}

@@ -71,8 +71,9 @@ func TestReloadNamesWhatNeedsARestart(t *testing.T) {
 		"ui = false":              "settings=ui\n",
 		"":                        "settings=ui\n",
 		"ui = true\nsnapshots {}": "settings=snapshots\n",
-		"ui = true\naudit {\nsink \"stdout\" {}\n}": "settings=audit.sink\n",
-		"ui = true\naudit { keep_for = \"9d\" }":    "settings=audit.keep_for\n",
+		"ui = true\naudit {\nsink \"stdout\" {}\n}":  "settings=audit.sink\n",
+		"ui = true\naudit { keep_for = \"9d\" }":     "",
+		"ui = true\naudit { rotate_every = \"9d\" }": "settings=audit.rotate_every\n",
 	} {
 		cfg := &Config{file: filepath.Join(t.TempDir(), "signet.hcl")}
 		noErrors(t, os.WriteFile(cfg.file, []byte(before), 0o600), cfg.read(), os.WriteFile(cfg.file, []byte(after), 0o600))

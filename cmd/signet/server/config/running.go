@@ -6,9 +6,11 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/server/certificate"
 	"github.com/signet-kms/signet/raftstore"
@@ -20,8 +22,15 @@ type Running struct {
 	File        string
 	Text        wire.Secret // the content of File when the node started, in hex
 	LogLevel    string
+	Retention   *RunningRetention  // nil if no reload has set it
 	Certificate *certificate.Saved // nil without TLS
 	Listener    RunningListener
+}
+
+// RunningRetention is an audit.Retention.
+type RunningRetention struct {
+	Bytes       int64
+	Nanoseconds int64
 }
 
 // RunningListener has the settings that decide who can connect to the API port. They are in [Running.Text] too, but
@@ -33,7 +42,7 @@ type RunningListener struct {
 	ClientCAs      []byte // PEM; empty unless clients need a certificate
 }
 
-// Running returns the configuration with the changes that reloads have made to logger and to the certificate.
+// Running returns the configuration with the changes that reloads have made to logger, the retention, and the certificate.
 func (c *Config) Running(logger hclog.Logger) (r Running, err error) {
 	r = Running{File: c.file, Text: wire.SecretOf(hex.EncodeToString(c.text)), LogLevel: logger.GetLevel().String()}
 	r.Listener = RunningListener{
@@ -41,6 +50,9 @@ func (c *Config) Running(logger hclog.Logger) (r Running, err error) {
 		MaxPerSource:   c.Listener.MaxPerSource,
 		Proxies:        c.Listener.Proxies(),
 		ClientCAs:      c.Listener.Clients.caPEM,
+	}
+	if keep := c.Audit.reloaded.Load(); keep != nil {
+		r.Retention = &RunningRetention{Bytes: keep.KeepSize, Nanoseconds: int64(keep.KeepFor)}
 	}
 	if c.Certificate != nil {
 		r.Certificate, err = c.Certificate.Save()
@@ -61,6 +73,9 @@ func (r Running) Load() (c *Config, err error) {
 	}
 
 	c.LogLevel = r.LogLevel
+	if keep := r.Retention; keep != nil {
+		c.Audit.reloaded.Store(&audit.Retention{KeepSize: keep.Bytes, KeepFor: time.Duration(keep.Nanoseconds)})
+	}
 	if r.Certificate != nil {
 		c.Certificate, err = r.Certificate.Load()
 	}
