@@ -134,6 +134,10 @@ func (c checker) fileProblems() []string {
 	if err != nil {
 		return append(out, err.Error())
 	}
+	if pruned := len(recs) > 0 && recs[0].Seq > 1; pruned {
+		return out // the remaining checks need every record
+	}
+
 	c.node.mu.Lock()
 	effects, replies := c.node.effects, c.node.replies
 	c.node.mu.Unlock()
