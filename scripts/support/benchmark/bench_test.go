@@ -45,6 +45,9 @@ func TestQuickRun(t *testing.T) {
 		`\| Signet \| [^|]+ \| 3 \| \*\*\d+%`,
 		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,
 		`\| 80 ms \| longest time without a signature \| [^|]+ \| \d`,
+		`\| verification, µs per record( \| \d[\d,.]*){2} \| \*\*\d`,
+		`\| search for a rarely used role, ms \| \d`,
+		`\| Issuing a JWT \| \*\*\d{3}\*\* \| \d{3} \| \d`,
 	}
 	if _, err := exec.LookPath("vault"); err == nil {
 		want[0] = `\| ES256 sign \| \*\*\d`

@@ -83,6 +83,11 @@ func (b *bench) fillInventory(ctx context.Context, s *server) error {
 		return err
 	}
 
+	// The active segment has no totals, so the time of a count would depend on how full it happens to be.
+	if err := s.rotateAuditLog(ctx); err != nil {
+		return err
+	}
+
 	_, err = b.idleCPU(ctx, []*server{s})
 	return err
 }

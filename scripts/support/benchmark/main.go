@@ -38,6 +38,7 @@ type bench struct {
 	Overload   []overloadRow
 	Memory     []memoryRow
 	Failover   []failoverRow
+	Audit      *auditResults
 
 	dir            string
 	pkcs11Client   string
@@ -51,6 +52,8 @@ type bench struct {
 type scale struct {
 	Rounds, Kills, Keys, Tokens int
 	InventoryKeys, Records      int
+	Segments, OldRecords        int // the sizes of the old audit logs
+	SizeRequests                int // the requests of each workload whose records are measured
 	AgentSignatures             int
 	Turn                        time.Duration // the load on one server in one round
 	Rejoin                      time.Duration // the time that a cluster rests before a kill
@@ -84,6 +87,9 @@ func main() {
 	b.AgentSignatures = 100_000
 	b.InventoryKeys = 10_000
 	b.Records = 10_000_000
+	b.Segments = 33_000
+	b.OldRecords = 1_000_000
+	b.SizeRequests = 10_000
 	b.Flood = 20 * time.Second
 	b.Rejoin = 7 * time.Second // Vault triples its election timeouts for up to 6 s after an unseal
 	if b.Quick {
@@ -91,6 +97,9 @@ func main() {
 		b.Flood = time.Second
 		b.InventoryKeys = 200
 		b.Records = 1000
+		b.Segments = 100
+		b.OldRecords = 2000
+		b.SizeRequests = 100
 	}
 	if *records > 0 {
 		b.Records = *records
@@ -153,7 +162,7 @@ func (b *bench) run(only string) error {
 	}{
 		{"operations", b.operations}, {"jwt", b.jwts}, {"verifiers", b.verifiers}, {"agent", b.agent},
 		{"device", b.device}, {"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor},
-		{"overload", b.overload}, {"failover", b.failover},
+		{"overload", b.overload}, {"failover", b.failover}, {"audit", b.oldAuditLog},
 	} {
 		if only != "" && only != part.name {
 			continue

@@ -157,13 +157,18 @@ func signCoalesced(ctx context.Context, s *server) (call, error) {
 	}, err
 }
 
+// createIssuer creates the issuer "bench" with the profile "access".
+func (s *server) createIssuer(ctx context.Context) error {
+	return s.apply(ctx,
+		write{"jwt/issuers/bench", `{"issuer":"https://bench.example","alg":"ES256"}`},
+		write{"jwt/issuers/bench/profiles/access", `{"audience":["api://orders"],"subject":"^user:"}`})
+}
+
 // issueJWT asks Vault for its nearest equivalent: an identity token for the caller's entity.
 func issueJWT(ctx context.Context, s *server) (call, error) {
 	const issued = `"token":"eyJ`
 	if s.kind != vault {
-		err := s.apply(ctx,
-			write{"jwt/issuers/bench", `{"issuer":"https://bench.example","alg":"ES256"}`},
-			write{"jwt/issuers/bench/profiles/access", `{"audience":["api://orders"],"subject":"^user:"}`})
+		err := s.createIssuer(ctx)
 		return s.expect(s.http1, s.token, "POST", "jwt/sign/bench/access", `{"sub":"user:1","aud":"api://orders"}`, issued), err
 	}
 	err := s.apply(ctx,

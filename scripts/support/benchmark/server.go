@@ -44,6 +44,7 @@ type server struct {
 const policy = `
 path "transit/*"             { capabilities = ["update"] }
 path "jwt/sign/*"            { capabilities = ["update"] }
+path "jwt/verify/*"          { capabilities = ["update"] }
 path "identity/oidc/token/*" { capabilities = ["read"] }
 path "transit/keys/*"        { capabilities = ["create", "read", "update"] }
 path "auth/token/create"     { capabilities = ["update"] }
@@ -159,19 +160,24 @@ func (b *bench) newNode(ctx context.Context, k kind, nodeID string) (*server, er
 	if err != nil || k == bare {
 		return s, err
 	}
+	return s, s.initialize(ctx)
+}
+
+// initialize initializes and unseals a new server, and creates its keys and its token.
+func (s *server) initialize(ctx context.Context) (err error) {
 	var initialized struct {
 		Keys [1]string `json:"keys"`
 		Root string    `json:"root_token"`
 	}
 	if err := s.admin(ctx, "PUT", "sys/init", `{"secret_shares":1,"secret_threshold":1}`, &initialized); err != nil {
-		return nil, err
+		return err
 	}
 	s.share, s.root = initialized.Keys[0], initialized.Root
 	if err := s.unseal(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	steps := []write{{"sys/policies/acl/bench", fmt.Sprintf(`{"policy":%q}`, policy)}}
-	if k == vault { // Signet has both from the start
+	if s.kind == vault { // Signet has both from the start
 		steps = append(steps, write{"sys/mounts/transit", `{"type":"transit"}`},
 			write{"sys/audit/file", fmt.Sprintf(`{"type":"file","options":{"file_path":%q}}`, filepath.Join(s.dir, "audit.log"))})
 	}
@@ -179,10 +185,10 @@ func (b *bench) newNode(ctx context.Context, k kind, nodeID string) (*server, er
 		steps = append(steps, write{"transit/keys/" + key, fmt.Sprintf(`{"type":%q}`, key)})
 	}
 	if err := s.apply(ctx, steps...); err != nil {
-		return nil, err
+		return err
 	}
 	s.token, err = s.newToken(ctx, "auth/token/create", `{"policies":["bench"],"ttl":"2h"}`)
-	return s, err
+	return err
 }
 
 // unseal returns once the server answers requests.

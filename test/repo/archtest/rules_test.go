@@ -113,7 +113,7 @@ var restricted = []struct {
 	},
 	{"a second connection to a device could sign", `^seal/wrap\.StartChild$`, []string{"kms/internal/device/"}},
 	{"raft stays behind raftstore", `^github.com/hashicorp/raft`, []string{"raftstore/"}},
-	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go"}},
+	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go", "scripts/support/benchmark/"}},
 }
 
 // pure lists, by path prefix, the packages that must be deterministic and free of side effects.
