@@ -29,7 +29,8 @@ port. A node is named after the first part of its DNS name. To choose another
 name, write NAME=HOST.
 
 You must choose when nodes delete their audit records, with --audit-keep-for,
---audit-keep-size, or both. A node with a full audit disk stops signing.
+--audit-keep-size, or both. A node with a full audit disk stops signing, so the
+command estimates the disk space that your choice needs.
 
 By default, the command creates a CA. Its key, ca.key, is in none of the nodes'
 folders. Keep it off the nodes, and use it to renew their certificates.`
@@ -85,6 +86,7 @@ type clusterPlan struct {
 	Dir         string         `json:"dir"`
 	Nodes       []*plannedNode `json:"nodes"`
 	InitCommand string         `json:"init_command"` // to run on the first node, next to its folder
+	AuditDisk   []diskEstimate `json:"audit_disk"`
 
 	sharedHosts []string
 	retention   retention
@@ -140,13 +142,22 @@ func (p *clusterPlan) prepare(c *cli.Env) error {
 	if err != nil {
 		return err
 	}
+	if err := p.estimateDisks(); err != nil {
+		return err
+	}
 	if err := writeNewTree(c, p.Dir, files); err != nil {
 		return err
 	}
 
 	p.InitCommand = p.initCommand()
 	p.warn(c)
-	return c.Print(p, func(w io.Writer) error { return p.describe(w, shownDir) })
+	return c.Print(p, func(w io.Writer) error {
+		if err := p.describe(w, shownDir); err != nil {
+			return err
+		}
+		_ = p.describeDisks(c.Stderr) // advice, which must change neither the piped output nor the exit code
+		return nil
+	})
 }
 
 func (p *clusterPlan) warn(c *cli.Env) {
