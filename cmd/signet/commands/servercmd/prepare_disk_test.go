@@ -84,3 +84,11 @@ func TestEstimateCoversMeasuredWorkloads(t *testing.T) {
 		t.Errorf("recordBytes is %d, want the largest measured size (%d) or up to a quarter more", recordBytes, largest)
 	}
 }
+
+func TestEstimateMatchesProductionGuide(t *testing.T) {
+	t.Parallel()
+	want := estimateDisk(10, 400*day, 0).disk()
+	if !strings.Contains(readManual(t, "production.md"), want) {
+		t.Errorf("production.md doesn't say that 400 days at 10 requests a second need %s", want)
+	}
+}
