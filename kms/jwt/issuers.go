@@ -177,6 +177,9 @@ func (s *Service) newIssuer(
 	if set.note(a); outbound {
 		a.Note("outbound", "true")
 	}
+	if r.DeletionAllowed.Value {
+		a.Note("deletion_allowed", "true")
+	}
 	at := transit.VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}
 	spec := keySpec{alg: alg, typ: typ, size: size, typeOmitted: r.KeyType.Value == ""}
 	v, size, err := s.issuerVersion(ctx, c, a, at, spec, outbound, r.Import)
@@ -242,6 +245,9 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	if r.DeletionAllowed.Set {
 		cmd.DeletionAllowed = ifChanged(old.DeletionAllowed, r.DeletionAllowed.Value)
 		a.Note("deletion_allowed", fmt.Sprint(r.DeletionAllowed.Value))
+	}
+	for _, u := range was.urls() {
+		a.Note(u[0], "") // stays empty if the request removes the URL
 	}
 	set.note(a)
 	if set == was && cmd.DeletionAllowed == nil {
