@@ -22,6 +22,10 @@ type Op struct {
 	// record. Counts leave it out, so that the request is not counted twice.
 	Implied bool
 
+	// Local is true for a Change that takes effect without a write to the replicated state, so it has no intent
+	// record. A history takes any other request without an intent to have changed nothing.
+	Local bool
+
 	// Guessable is true for a read that finds its object by a credential or an accessor. If it finds
 	// nothing, the caller may be guessing, so the request counts as refused. See [FoundNothing].
 	Guessable bool
@@ -35,6 +39,7 @@ type Op struct {
 
 	// Words describes the operation in the console's audit log, starting with a verb in the imperative.
 	// The console replaces a placeholder such as {key} with a value from the record; see its words.js.
+	// So does the history of all changes; see kms/audit/auditquery/history_all.go.
 	Words string
 }
 

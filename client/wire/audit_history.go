@@ -68,13 +68,14 @@ type AuditChange struct {
 	Accessor  string    `json:"accessor,omitzero"`   // The accessor of the caller's token.
 	Address   string    `json:"address,omitzero"`    // The caller's IP address.
 
-	// The kind of object, such as `policy`. It is absent if `action` is `related`.
+	// The kind of object, such as `policy`. It is absent if `action` is `related`. The history of all changes also has
+	// the kinds `key`, `issuer`, `mount`, and `rate-limit`.
 	Kind string `json:"kind,omitzero"`
 	// The object's name at that time, with its mount or issuer. It is absent if `action` is `related`.
 	Name string `json:"name,omitzero"`
 	// What happened: `created`, `updated`, `deleted`, or `written` if the record doesn't say whether the object was
 	// new, as for a restore that changed it. The action `related` is an event that can affect the object, such as the
-	// move of its mount.
+	// move of its mount, or a change to the cluster.
 	Action string `json:"action"`
 	// The event in words, such as `updated policy ci`.
 	Summary string `json:"summary"`
@@ -100,7 +101,8 @@ const (
 	AuditRelated = "related"
 )
 
-// AuditDifference is the change of one setting.
+// AuditDifference is the change of one setting. For keys, issuers, transit mounts, rate limits, and the cluster, the
+// log has only new values, so `before` is always absent.
 type AuditDifference struct {
 	Setting string `json:"setting"`         // The name of the setting, or a path in a policy.
 	Before  string `json:"before,omitzero"` // The earlier value. It is absent if the setting wasn't set.

@@ -88,8 +88,11 @@ func TestDeclarationsAgreeWithEachOther(t *testing.T) {
 		verifiesJWT := op.JWT == operation.Verified && r.Wrappable()
 		takesForm := r.Handler.BodyMedia == "application/x-www-form-urlencoded"
 		takesShares := r.Auth.TokenOptional && !takesForm
+		changes := op.Kind == operation.Change && r.Methods != "GET" && r.Path != "sys/quotas/config"
 
 		for fault, found := range map[string]bool{
+			"a history would miss it: declare operation.Op.Local": changes && r.Effect != MayWrite && !op.Local,
+
 			"it may outlast the read deadline: declare SlowRead": !r.HandledAsWrite() && r.Timeout > QuickTimeout,
 			"its timeout is too short for a commit":              r.HandledAsWrite() && r.Timeout < CommitTimeout,
 			"it may use up a JWT: declare MayConsume":            verifiesJWT && r.Effect == NoWrite,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/changes"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -43,7 +44,7 @@ type historyCursor struct {
 	Of       string `json:"o,omitzero"`
 }
 
-// History returns one page of the changes to one or all objects that grant access, newest first.
+// History returns one page of the changes to one object that grants access, or of all changes, newest first.
 // Capabilities and errors are as for Search.
 func (s *Service) History(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditHistory, err error) {
 	err = s.run(ctx, c, operationHistory, rawQuery, func(f *fanout) {
@@ -182,6 +183,9 @@ func (h *history) describe(r *record, change *wire.AuditChange, inPeriod bool) {
 	default:
 		h.describeWrite(r, change)
 	}
+	if change.Summary == "" && h.Kind == allKinds {
+		describeOperation(r, change)
+	}
 
 	if change.Summary != "" {
 		isOneObject := h.Parent != "" || (h.Kind != allKinds && h.kind.related == nil)
@@ -216,17 +220,23 @@ func (r *record) isCertain() bool { return r.Outcome == audit.OutcomeOK }
 // mayHaveEffect reports whether r stands for a write that took effect or may have. An intent does only if it has no
 // outcome.
 func (h *history) mayHaveEffect(r *record) bool {
-	if r.Type == audit.TypeOutcome && r.Proposal != "" {
-		h.Settled = append(h.Settled[max(0, len(h.Settled)+1-maxSettled):], r.Proposal)
+	write := r.Proposal
+	if r.Operation == "sys/init" { // its records have no proposal ID
+		write = r.Operation + r.RequestID
 	}
-	if i := slices.Index(h.Settled, r.Proposal); r.Type == audit.TypeIntent && i >= 0 {
+	if r.Type == audit.TypeOutcome && write != "" {
+		h.Settled = append(h.Settled[max(0, len(h.Settled)+1-maxSettled):], write)
+	}
+	if i := slices.Index(h.Settled, write); r.Type == audit.TypeIntent && i >= 0 {
 		h.Settled = slices.Delete(h.Settled, i, i+1)
 		return false
 	}
 
-	neverProposed := r.Type == audit.TypeRequest
+	op, _ := operation.Named(r.Operation)
+	neverProposed := r.Type == audit.TypeRequest && !op.Local
+	recordedTwice := r.Fields["asked_by"] != "" || r.Fields["relayed_to"] != "" // by a follower and by the leader
 	repeated := r.Fields["idempotent"] == "repeated"
-	if neverProposed || repeated || r.Fields[wire.AuditUnchanged] == "true" {
+	if neverProposed || recordedTwice || repeated || r.Fields[wire.AuditUnchanged] == "true" {
 		return false
 	}
 	return r.Type == audit.TypeIntent || r.Outcome == audit.OutcomeOK || r.Outcome == audit.OutcomeUnknown

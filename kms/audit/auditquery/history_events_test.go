@@ -55,6 +55,7 @@ func recordWrite(n *kmstest.Node, operation, path string, fields map[string]stri
 func TestRestoreAppearsOnlyInTheHistoriesThatItChanged(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
+	from := fromNow()
 	writePolicy(n, "vendor", `path "transit/*" { capabilities = ["update"] }`)
 	writePolicy(n, "steady", `path "a" { capabilities = ["read"] }`)
 	n.Role("web", wire.AppRoleRequest{TokenNumUses: wire.IntOf(1)})
@@ -81,8 +82,9 @@ func TestRestoreAppearsOnlyInTheHistoriesThatItChanged(t *testing.T) {
 			"restored a backup, which changed role ci/web (?)", moved,
 			"updated role approle/web", "created role approle/web",
 		},
-		"kind=all": {
-			"restored a backup (?)", moved, "updated role approle/web", "updated policy vendor",
+		"kind=all" + from: {
+			"restored a backup (?)", "created mount team", moved,
+			"updated role approle/web", "updated policy vendor",
 			"created role approle/web", "created policy steady", "created policy vendor",
 		},
 	} {
@@ -91,7 +93,7 @@ func TestRestoreAppearsOnlyInTheHistoriesThatItChanged(t *testing.T) {
 
 	all := historyOf(n, "kind=all")
 	wantEqual(t, "objects", []string{"It changed policy vendor.", "It changed role ci/web."}, all[0].Notes[:2])
-	wantEqual(t, "kind", "role", all[2].Kind)
+	wantEqual(t, "kind", "role", all[3].Kind)
 }
 
 func TestRestoreOfTooManyObjects(t *testing.T) {

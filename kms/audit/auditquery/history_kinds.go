@@ -2,8 +2,8 @@ package auditquery
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
@@ -118,33 +118,21 @@ func (k objectKind) operations(name string) map[string]string {
 		all[operation] = ""
 	}
 
-	for _, operation := range k.writeOperations() {
+	for _, operation := range forEachAuthType(k.writes...) {
 		all[operation] = "/" + name
 	}
 	return all
 }
 
-// allOperations returns the search.Filter.Operations for the objects of all kinds.
-func allOperations() map[string]string {
-	all := map[string]string{}
-	for _, kind := range objectKinds {
-		maps.Copy(all, kind.operations(""))
-	}
-	for operation := range all {
-		all[operation] = ""
-	}
-	return all
-}
-
-// writeOperations returns k.writes for every type of auth method.
-func (k objectKind) writeOperations() (operations []string) {
+// forEachAuthType returns the operations, with "auth/*" replaced by every type of auth method.
+func forEachAuthType(names ...string) (operations []string) {
 	types := []string{mounts.AppRoleMount, mounts.JWTMount, mounts.OIDCMount, mounts.KubernetesMount, mounts.CertMount}
-	for _, operation := range k.writes {
+	for _, name := range names {
 		for _, typ := range types {
-			operations = append(operations, strings.Replace(operation, "*", typ, 1))
+			operations = append(operations, strings.Replace(name, "*", typ, 1))
 		}
 	}
-	return operations
+	return slices.Compact(operations)
 }
 
 // kindsOfWrites maps each operation that writes objects of the wanted kind, or of allKinds, to their kind.
@@ -154,7 +142,7 @@ func kindsOfWrites(wanted string) map[string]string {
 		if wanted != allKinds && wanted != name {
 			continue
 		}
-		for _, operation := range kind.writeOperations() {
+		for _, operation := range forEachAuthType(kind.writes...) {
 			kinds[operation] = name
 		}
 	}

@@ -19,6 +19,11 @@ type record struct {
 	DisplayName string            `json:"display_name"`
 	Application string            `json:"application"`
 	Remote      string            `json:"remote"`
+	Key         string            `json:"key"`
+	Issuer      string            `json:"issuer"`
+	KeyVersion  uint32            `json:"key_version"`
+	KID         string            `json:"kid"`
+	Alg         string            `json:"alg"`
 	Outcome     string            `json:"outcome"`
 	Proposal    string            `json:"proposal"`
 	Fields      map[string]string `json:"fields"`
@@ -38,5 +43,10 @@ func (r *record) caller() string {
 			return cmp.Or(r.Fields["login"], r.DisplayName)
 		}
 	}
-	return cmp.Or(r.Application, wire.AuditCaller(r.DisplayName, r.Fields[wire.AuditCallerRole]), r.Accessor)
+
+	name := cmp.Or(r.Application, wire.AuditCaller(r.DisplayName, r.Fields[wire.AuditCallerRole]), r.Accessor)
+	if name == "" && r.Remote != "" { // a change without a caller would pass for the node's own
+		return "anonymous"
+	}
+	return name
 }

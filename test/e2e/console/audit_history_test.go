@@ -43,12 +43,13 @@ func TestAuditHistoryAndRoles(t *testing.T) {
 	p.Await("it was not sent")
 
 	p.visit("#/audit")
-	p.choose(searches, "What were all changes to access?")
+	p.choose(searches, "What were all changes to keys and access?")
 	p.auditShows("created role approle/billing", "created application shop", "updated policy ci")
+	p.auditShows("created key transit/web", "version: 1")
 	p.check("audit-history-all")
 	p.Fill("Period", "2001-01-01")
 	p.Click("Show history")
-	p.Await("no change to access in this period")
+	p.Await("no change in this period")
 
 	p.visit("#/audit?key=web&kind=use")
 	p.auditShows("2 callers used web", "role billing 1 successful")

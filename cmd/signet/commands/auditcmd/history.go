@@ -27,7 +27,7 @@ func historyKinds() []string {
 func newHistoryCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history KIND NAME",
-		Short: "show who changed a policy, role, or other access setting, and what changed",
+		Short: "show who changed a policy, role, or other setting, and what changed",
 		Long: `Prints an object's changes from the audit logs of all nodes, newest first. The
 object doesn't have to exist anymore. KIND and NAME are one of these:
 
@@ -40,7 +40,12 @@ object doesn't have to exist anymore. KIND and NAME are one of these:
   profile ISSUER/NAME
   foreign-issuer NAME
   approval-rule MOUNT/KEY
-  all                      every object of these kinds; takes no NAME
+  all                      every change; takes no NAME
+
+The kind all also lists the changes to keys, issuers, mounts, rate limits, and
+the cluster, with their new values. It leaves out only routine operations:
+those on single tokens, secret IDs, wrapped responses, and approval requests,
+JWT revocations, unsealing, log rotation, and re-encryption after a rekey.
 
 Without MOUNT/ or ISSUER/, the command shows every object with that name. If a
 mount has moved, MOUNT means the one that had this path at the end of the period.
@@ -143,7 +148,7 @@ func (r *run) history(ctx context.Context, query client.AuditHistoryQuery, limit
 	}
 
 	if found == 0 && query.Kind == allKinds {
-		r.Note("found no change to access in this period")
+		r.Note("found no change in this period")
 	} else if found == 0 {
 		r.Note(fmt.Sprintf("found no change to %s %q; check the name and the period", query.Kind, query.Name))
 	}

@@ -99,6 +99,8 @@ func (p *historyPrinter) text(c wire.AuditChange) string {
 	line("%s  %s %s", timeCell(c.Time), cmp.Or(c.Caller, "node "+c.Node), c.Summary)
 	if c.Accessor != "" {
 		line("  from %s with accessor %s", c.Address, c.Accessor)
+	} else if c.Address != "" {
+		line("  from %s", c.Address)
 	}
 	for _, d := range p.settings(c) {
 		if d.Before == d.After {

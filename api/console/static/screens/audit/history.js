@@ -1,5 +1,5 @@
 // The changes to one policy, role, or other object that grants access: #/audit?history=policy&name=ci.
-// The kind "all" has the changes to every such object: #/audit?history=all&time=90d.
+// The kind "all" has every change, also to keys and the cluster: #/audit?history=all&time=90d.
 import { Needs, Problem, command, useRights } from "../../parts/actions.js";
 import { useAction } from "../../parts/api.js";
 import { Button, Checkbox, CopyButton, Field, Notice } from "../../parts/controls.js";
@@ -42,7 +42,7 @@ const kinds = new Map([
   ["profile", ["Profile", "ISSUER/NAME"]],
   ["foreign-issuer", ["Foreign issuer", "NAME"]],
   ["approval-rule", ["Approval rule", "MOUNT/KEY"]],
-  ["all", ["All of these", ""]],
+  ["all", ["All changes", ""]],
 ]);
 
 /** @param {{ kind: string, name: string, time: string, onSubmit: () => void }} props */
@@ -149,7 +149,7 @@ function Changes({ kind, name, range, round }) {
       </ul>`}
     <${Problem} error=${answer.error} />
     ${finished && kind === "all" && changes.length === 0 && html`
-      <p class="muted">The search found no change to access in this period.</p>`}
+      <p class="muted">The search found no change in this period.</p>`}
     ${finished && kind !== "all" && changes.every((change) => change.action === "related") && html`
       <p class="muted">The search found no change to this object. Check its kind, its name, and the period.</p>`}
     ${answer.busy && html`<p class="muted" aria-busy="true">Searching… ${progressOf(answer)}</p>`}

@@ -41,7 +41,7 @@ export function Search({ q, ask, lacks }) {
     "What was denied, and why?": () => (setForm(""), ask({ outcome: "refused", by: "code", time: q.time })),
     "Who changed something?": () => (setForm(""), ask({ kind: "change", time: q.time })),
     "What did a policy or role allow?": () => go("audit", { history: "policy" }),
-    "What were all changes to access?": () => go("audit", { history: "all", time: "90d" }),
+    "What were all changes to keys and access?": () => go("audit", { history: "all", time: "90d" }),
     "Find a value by its hash": () => setForm("hash"),
   };
   const close = () => (setForm(""), input.current.focus());
