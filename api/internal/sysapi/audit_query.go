@@ -70,7 +70,8 @@ type (
 
 // auditHistoryQuery documents the parameters of sys/audit/history, which package auditquery parses.
 type auditHistoryQuery struct {
-	// The kind of object, which is required. Use `all` for the changes to every object.
+	// The kind of object, which is required. Use `all` for every change except routine operations, including those to
+	// keys, issuers, and the cluster.
 	Kind rest.Param `json:"kind" enum:"policy role auth auth-config application client profile foreign-issuer approval-rule all"`
 	// The object's name, which is required unless `kind` is `all`. It can start with a mount or an issuer, as in
 	// `jwt/ci` or `acme/access`.
@@ -112,7 +113,8 @@ type auditInventoryQuery struct {
 	From  rest.Param `json:"from"` // Count from this time, in RFC 3339 format. The default is 90 days before `to`.
 	To    rest.Param `json:"to"`   // Count up to this time, in RFC 3339 format. The default is now.
 	Node  rest.Param `json:"node"` // The nodes to ask, separated by commas. The default is all nodes.
-	// Don't report the logs of removed nodes as missing. The usage of a key without records is still `unknown`.
+	// Don't report the logs of removed nodes as missing. If such a node may have used a key, the key's usage is still
+	// `unknown`.
 	SkipRemoved rest.Param `json:"skip_removed" type:"boolean"`
 	// The `usage.next` of the previous response, to continue a long count. Only the last response contains keys.
 	After rest.Param `json:"after"`

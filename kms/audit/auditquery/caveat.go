@@ -16,14 +16,12 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
-	"github.com/signet-kms/signet/raftstore"
 )
 
 // caveat is a reason for which an answer may lack records although every log was read.
 type caveat struct {
-	until  time.Time // only earlier records may be lacking
-	former bool      // they are in the logs of nodes that are gone
-	text   string
+	until time.Time // only earlier records may be lacking
+	text  string
 }
 
 // roundedUp formats a time in Unix nanoseconds, so that a question from then on begins after it.
@@ -37,32 +35,7 @@ func (f *fanout) lacksBefore(nanos int64, format string, args ...any) {
 	f.add(caveat{until: timeOf(nanos), text: fmt.Sprintf(format, append([]any{roundedUp(nanos)}, args...)...)})
 }
 
-// lacksFormerLogs is like lacksBefore, for nodes that are gone, if the question extends to those.
-func (f *fanout) lacksFormerLogs(nanos int64, text string) {
-	if !f.query.skipRemoved && f.filter.FromSeq == 0 && f.filter.ToSeq == 0 {
-		f.add(caveat{until: timeOf(nanos), former: true, text: text + ", search from a later time, or skip removed nodes with skip_removed (--skip-removed)"})
-	}
-}
-
-func (f *fanout) add(c caveat) {
-	if f.asked().from.Before(c.until) {
-		f.caveats = append(f.caveats, c)
-	}
-}
-
-// checkMember accounts for a removed node that had m's id, and is therefore no longer listed.
-func (f *fanout) checkMember(m raftstore.Member) {
-	if !m.Removed {
-		f.lacksFormerLogs(m.Rejoined, fmt.Sprintf("before %s, the ID %s belonged to a node that has been removed; read that node's audit files", roundedUp(m.Rejoined), m.NodeID))
-	}
-}
-
-// checkRebuild accounts for the members from before a disaster recovery, which are no longer listed.
-func (f *fanout) checkRebuild() {
-	if r := f.call.View.DisasterRecovery; r != nil {
-		f.lacksFormerLogs(r.Time, fmt.Sprintf("the cluster was rebuilt by disaster recovery at %s, so its former nodes can't be searched; read their audit files", roundedUp(r.Time)))
-	}
-}
+func (f *fanout) add(c caveat) { f.caveats = append(f.caveats, c) }
 
 // checkMount accounts for the records that the filter's mount has under other paths.
 func (f *fanout) checkMount() {
@@ -195,7 +168,8 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 	for _, c := range f.caveats {
 		keeps := func(p *part) bool { return p.Oldest.Before(c.until) }
 		switch {
-		case !c.former && f.query.Mode != following && !slices.ContainsFunc(f.parts, keeps): // no log has records of that time any more
+		case !f.asked().from.Before(c.until):
+		case f.query.Mode != following && !slices.ContainsFunc(f.parts, keeps): // no log has records of that time any more
 		case !f.reaches(c.until, more):
 		default:
 			texts = append(texts, c.text)

@@ -7,7 +7,6 @@ import (
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/raftstore"
 )
 
 func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
@@ -74,22 +73,6 @@ func TestOrdinaryQuestionHasNoNewMembers(t *testing.T) {
 	}
 }
 
-func TestRejoinedNodeDoesNotHideTheRemovedOne(t *testing.T) {
-	t.Parallel()
-	rejoined := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC).UnixNano()
-	for text, want := range map[string]int{"": 1, "from=2026-02-01T00:00:00Z": 1, "from=2026-03-01T00:00:01Z": 0, "skip_removed=true": 0, "follow=true": 0} {
-		q, err := parseQuery(text, false)
-		if err != nil {
-			t.Fatal(err)
-		}
-		f := &fanout{query: q, filter: q.Filter, cursor: &cursor{Began: time.Unix(0, rejoined+1)}}
-		f.checkMember(raftstore.Member{NodeID: "a"})
-		if f.checkMember(raftstore.Member{NodeID: "b", Rejoined: rejoined}); len(f.caveats) != want {
-			t.Errorf("%s: %v", text, f.caveats)
-		}
-	}
-}
-
 func TestSingleRequestsOfAnEarlierReleaseAreCertain(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]bool{`{"outcome":"ok"}`: false, `{"outcome":"ok","items":2}`: true} {
@@ -102,10 +85,9 @@ func TestSingleRequestsOfAnEarlierReleaseAreCertain(t *testing.T) {
 
 func TestCaveatEndsWithTheRecordsThatItConcerns(t *testing.T) {
 	t.Parallel()
-	for oldest, want := range map[int64]int{1: 2, 3: 1} {
+	for oldest, want := range map[int64]int{1: 1, 3: 0} {
 		f := &fanout{query: &query{terms: terms{Mode: counting}}, parts: []*part{{position: &position{Oldest: time.Unix(oldest, 0)}}}}
 		f.lacksBefore(2e9, "moved at %s")
-		f.lacksFormerLogs(2e9, "rebuilt")
 		if got := f.caveatsOfPage(false); len(got) != want {
 			t.Errorf("the log begins at %d: %q", oldest, got)
 		}

@@ -24,10 +24,13 @@ func (p period) overlaps(gap wire.AuditGap) bool {
 	return p.from.Before(gap.Latest) && (p.to.IsZero() || gap.Earliest.Before(p.to))
 }
 
-// asked returns the period that the query names.
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+func later(a, b time.Time) time.Time   { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+// asked returns the period that the query names, without the time before its token existed.
 func (f *fanout) asked() period {
 	asked := period{
-		from: cmp.Or(f.query.period.from, f.filter.From),
+		from: later(f.query.period.from, f.filter.From),
 		to:   cmp.Or(f.query.period.to, f.query.History.To, f.filter.To),
 	}
 	if f.query.Mode == following && asked.from.Before(f.cursor.Began) {
@@ -61,6 +64,9 @@ func (f *fanout) periodOn(p *part) period {
 	return wanted
 }
 
+// asksForSeqs reports whether the query names seqs, which are those of the log that its node has now.
+func (f *fanout) asksForSeqs() bool { return f.filter.FromSeq != 0 || f.filter.ToSeq != 0 }
+
 // asksForPrunedSeqs reports whether the query's seqs begin with 1, or have no start and end before firstSeq. With a
 // later start, the node reports the pruned records as a hole.
 func (f *fanout) asksForPrunedSeqs(firstSeq uint64) bool {
@@ -76,8 +82,7 @@ func (f *fanout) absences(p *part) []wire.AuditGap {
 		gaps = append(gaps, wire.AuditGap{From: 1, To: firstSeq - 1, Cause: audit.HolePruned, Latest: oldest})
 	}
 
-	asksForSeqs := f.filter.FromSeq != 0 || f.filter.ToSeq != 0 // those of the log that the node has now
-	if !asksForSeqs {
+	if !f.asksForSeqs() {
 		gaps = append(gaps, p.lost...)
 	}
 	if a := p.answer; a != nil && a.LastSeq < p.checkpointed { // the node hasn't reported this loss yet
@@ -88,6 +93,29 @@ func (f *fanout) absences(p *part) []wire.AuditGap {
 
 	wanted := f.periodOn(p)
 	return slices.DeleteFunc(gaps, func(gap wire.AuditGap) bool { return !wanted.overlaps(gap) })
+}
+
+// departuresInPeriod returns the former nodes whose logs the query needs. Their retention is unknown, so they must
+// cover the longest period that any current node must.
+func (f *fanout) departuresInPeriod() (needed []departure) {
+	if f.asksForSeqs() {
+		return nil
+	}
+
+	for _, d := range f.departures {
+		overlaps := func(p *part) bool { return f.periodOn(p).overlaps(wire.AuditGap{Latest: d.until}) }
+		if slices.ContainsFunc(f.parts, overlaps) {
+			needed = append(needed, d)
+		}
+	}
+	return needed
+}
+
+// endsBeforePeriod reports whether a hole is certainly older than the token whose descendants are searched. The node
+// that reported it knows only the filter's times.
+func (f *fanout) endsBeforePeriod(hole wire.AuditGap) bool {
+	endIsKnown := (hole.Exact || hole.Cause == audit.HolePruned) && !hole.Latest.IsZero()
+	return endIsKnown && hole.Latest.Before(f.query.period.from)
 }
 
 // absencesOnPage leaves out the absences that only concern later pages. more is set if another page follows.
@@ -120,9 +148,12 @@ func (f *fanout) mergeUpToGap() []wire.AuditRecord {
 	var boundary time.Time
 	for _, p := range f.parts {
 		for _, gap := range whole.absences(p) {
-			if gap.Latest.After(boundary) {
-				boundary = gap.Latest
-			}
+			boundary = later(boundary, gap.Latest)
+		}
+	}
+	if !f.query.skipRemoved {
+		for _, d := range whole.departuresInPeriod() {
+			boundary = later(boundary, d.until)
 		}
 	}
 	if boundary.IsZero() || records[0].Time.Before(boundary) {

@@ -92,7 +92,6 @@ func TestEveryQueryAgainstEveryGap(t *testing.T) {
 		make      func(*kmstest.Node)
 		cause     string // what an incomplete answer says
 		retention bool   // a query without a start remains complete
-		undated   bool   // the gap may be younger than any token
 	}{
 		"none":                   {make: func(*kmstest.Node) {}},
 		"pruned":                 {make: (*kmstest.Node).PruneAuditLog, cause: "pruned", retention: true},
@@ -100,7 +99,7 @@ func TestEveryQueryAgainstEveryGap(t *testing.T) {
 		"replaced, acknowledged": {make: acknowledged(replaceDirectory), cause: "lost"},
 		"cut":                    {make: rollBack, cause: "lost"},
 		"cut, acknowledged":      {make: acknowledged(rollBack), cause: "lost"},
-		"deleted segment":        {make: deleteOldestSegment, cause: "missing", undated: true},
+		"deleted segment":        {make: deleteOldestSegment, cause: "missing"},
 		"disaster recovery":      {make: func(n *kmstest.Node) { n.LoseChanges(func() {}) }, cause: "rebuilt"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -119,6 +118,8 @@ func TestEveryQueryAgainstEveryGap(t *testing.T) {
 			n.Grant(`path "transit/sign/*" { capabilities = ["update"] }`)
 			_, young := n.Token(auth.TokenRequest{})
 			n.Succeeds(n.Core.Audit.Append(creation("auth/approle/login", "", "revoked")))
+			n.Succeeds(n.Core.Audit.Append(creation("auth/oidc/login", "", "unmounted")))
+			recordWrite(n, "sys/generate-root/finish", "", map[string]string{"accessor": "generated"})
 
 			hasGap := gap.cause != ""
 			want := func(query string, incomplete bool) {
@@ -137,12 +138,14 @@ func TestEveryQueryAgainstEveryGap(t *testing.T) {
 				want(query, hasGap && !gap.retention)
 				want(query+after, false)
 			}
-			for _, verb := range []string{"search", "count"} {
-				descendants := verb + "?descendants=true" + after + "&accessor="
+			for _, query := range []string{"search?", "search?" + after, "count?", "count?" + after} {
+				descendants := query + "&descendants=true&accessor="
 				want(descendants+old.Accessor, hasGap)
 				want(descendants+"unknown", hasGap)
-				want(descendants+young.Accessor, gap.undated)
-				want(descendants+"revoked", gap.undated)
+				want(descendants+young.Accessor, false)
+				want(descendants+"revoked", false)
+				want(descendants+"unmounted", false)
+				want(descendants+"generated", false)
 			}
 
 			want("inventory?usage=keys"+before, hasGap)
@@ -154,10 +157,9 @@ func TestEveryQueryAgainstEveryGap(t *testing.T) {
 				}
 			}
 			wantUnknown("old", before, hasGap)
-			if gap.cause != "rebuilt" { // former nodes get some time to stop
-				want("inventory?usage=keys"+after, false)
-				wantUnknown("old", after, false)
-			}
+			wantUnknown("old", before+"&skip_removed=true", hasGap)
+			want("inventory?usage=keys"+after, false)
+			wantUnknown("old", after, false)
 			if gap.retention || strings.HasSuffix(name, "acknowledged") {
 				wantUnknown("young", before, false)
 			}

@@ -5,18 +5,19 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // maxLineage is the most tokens in a search with descendants. Their accessors must fit into one peer message.
 const maxLineage = 10_000
+
+// operationGenerateRoot creates a token that has no parent.
+const operationGenerateRoot = "sys/generate-root/finish"
 
 // lineage finds the descendants of a token in the records of their creation, one generation at a time.
 type lineage struct {
@@ -40,7 +41,8 @@ func (s *Service) lineageOf(f *fanout) *lineage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := &lineage{id: id, found: map[string]bool{token: true}, parents: []string{token}}
-	if t := f.call.View.TokenByAccessor(token); t != nil {
+	sameClock := f.call.View.Ahead == 0 // otherwise, the state's times are later than those of the records
+	if t := f.call.View.TokenByAccessor(token); t != nil && sameClock {
 		l.created = timeOf(t.Created)
 	}
 	if i := slices.IndexFunc(s.lineages, func(other *lineage) bool { return other.id == id }); i >= 0 {
@@ -75,6 +77,7 @@ func (f *fanout) resolveDescendants(ctx context.Context, out *wire.AuditCoverage
 
 	f.filter.Accessor = ""
 	f.filter.Accessors = slices.Sorted(maps.Keys(l.found))
+	f.query.period.from = l.created // not a filter, which would hide the records of a node whose clock is slow
 	l.explain(f)
 	return true
 }
@@ -86,16 +89,15 @@ func creations() map[string]string {
 
 // filter selects the record of the token's own creation until that time is known, and then those of the tokens that
 // the current generation created.
-func (l *lineage) filter(token string, all []*mounts.Mount) search.Filter {
+func (l *lineage) filter(token string) search.Filter {
 	if !l.created.IsZero() {
 		return search.Filter{Accessors: l.parents, Operations: creations()}
 	}
 
 	operations := creations()
-	for _, m := range all {
-		if strings.HasPrefix(m.Path, "auth/") {
-			operations["auth/"+m.Type+"/login"] = ""
-		}
+	operations[operationGenerateRoot] = ""
+	for _, login := range forEachAuthType("auth/*/login") { // the token's auth method may have been disabled
+		operations[login] = ""
 	}
 	return search.Filter{Operations: operations, Texts: []string{token}, Exclude: []search.Filter{{Accessor: token}}}
 }
@@ -104,7 +106,7 @@ func (l *lineage) filter(token string, all []*mounts.Mount) search.Filter {
 // token can be created long before its use, and on another node. The logs must cover the token's whole life.
 func (l *lineage) readPage(ctx context.Context, outer *fanout) wire.AuditProgress {
 	token := outer.query.DescendantsOf
-	filter := l.filter(token, outer.call.View.Mounts().All())
+	filter := l.filter(token)
 	f, err := outer.service.newFanout(outer.call, &query{
 		terms:       terms{Mode: oldestFirst, Filter: filter, DescendantsOf: token},
 		after:       l.next,
@@ -117,7 +119,6 @@ func (l *lineage) readPage(ctx context.Context, outer *fanout) wire.AuditProgres
 		l.coverage.Caveats = append(l.coverage.Caveats, "can't search for the token's descendants: "+err.Error())
 		return wire.AuditProgress{}
 	}
-	f.checkRebuild()
 
 	f.round(ctx)
 	if ctx.Err() != nil { // the nodes aren't at fault, so let a retry read this page again
@@ -139,7 +140,9 @@ func (l *lineage) readPage(ctx context.Context, outer *fanout) wire.AuditProgres
 // findCreation dates a token that is no longer in the state. Without a record, it can have any age.
 func (l *lineage) findCreation(token string, records []wire.AuditRecord) {
 	for _, hit := range records {
-		if parseRecord(hit.Line).Fields["new_accessor"] == token {
+		r := parseRecord(hit.Line)
+		generated := r.Operation == operationGenerateRoot && r.Fields["accessor"] == token
+		if generated || r.Fields["new_accessor"] == token {
 			l.created = hit.Time
 			l.next = ""
 			return

@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -28,8 +29,9 @@ type fanout struct {
 	lacks   []string      // caveats that apply to every page, whatever its times
 	doubts  []string      // of all rounds of the request
 
-	needed       time.Time // see dependsOn
-	stoppedAtGap bool      // see mergeUpToGap
+	departures   []departure // of the former nodes that the query selects, whatever its period
+	needed       time.Time   // see dependsOn
+	stoppedAtGap bool        // see mergeUpToGap
 }
 
 // part is one node's share of a page.
@@ -55,17 +57,31 @@ func (s *Service) newFanout(c *node.Call, q *query) (*fanout, error) {
 		return nil, err
 	}
 	f := &fanout{service: s, call: c, query: q, cursor: cur, filter: q.Filter}
+	f.checkRebuild(c.View.State)
+	removal := lastRemoval(c.View.State, list.Version, clock.Now())
+
 	var ids []string
 	for _, m := range list.Members {
 		ids = append(ids, m.NodeID)
-		wanted := slices.Contains(q.nodes, m.NodeID) || q.nodes == nil && !(m.Removed && q.skipRemoved)
-		if wanted && !slices.Contains(q.notNodes, m.NodeID) {
-			p := &part{id: m.NodeID, position: f.positionOf(m)}
-			p.readLosses(c.View.Trees.OfNode(p.id))
-			f.parts = append(f.parts, p)
-			f.checkMember(m)
-			f.checkFindings(p)
+		named := slices.Contains(q.nodes, m.NodeID)
+		wanted := named || q.nodes == nil
+		if !wanted || slices.Contains(q.notNodes, m.NodeID) {
+			continue
 		}
+
+		if m.Removed && named { // the caller wants this very log, so it is missing in any period
+			f.parts = append(f.parts, &part{id: m.NodeID, position: f.positionOf(m)})
+			continue
+		}
+		f.checkMember(m, removal)
+		if m.Removed {
+			continue
+		}
+
+		p := &part{id: m.NodeID, position: f.positionOf(m)}
+		p.readLosses(c.View.Trees.OfNode(p.id))
+		f.parts = append(f.parts, p)
+		f.checkFindings(p)
 	}
 	for _, id := range slices.Concat(q.nodes, q.notNodes) {
 		if !slices.Contains(ids, id) {
@@ -156,7 +172,7 @@ func (f *fanout) advance() (out wire.AuditCoverage) {
 	more := f.stoppedAtGap
 	holes := make([][]wire.AuditGap, len(f.parts))
 	for i, p := range f.parts {
-		holes[i] = p.advance(f.query.terms)
+		holes[i] = slices.DeleteFunc(p.advance(f.query.terms), f.endsBeforePeriod)
 		more = more || p.Why == "" && !p.Done
 	}
 
@@ -168,7 +184,13 @@ func (f *fanout) advance() (out wire.AuditCoverage) {
 		f.cursor.Lost = f.cursor.Lost || len(gaps) > 0
 		out.Incomplete = out.Incomplete || f.cursor.Lost || p.Why != ""
 	}
-	if out.Caveats = f.caveatsOfPage(more); len(out.Caveats) > 0 {
+
+	out.Caveats = f.caveatsOfPage(more)
+	if !f.query.skipRemoved {
+		out.Extend(f.formerLogsOnPage(more).AuditCoverage)
+		slices.SortStableFunc(out.Nodes, func(a, b wire.AuditNode) int { return strings.Compare(a.Node, b.Node) })
+	}
+	if len(out.Caveats) > 0 {
 		f.cursor.Lost, out.Incomplete = true, true
 	}
 	if more {

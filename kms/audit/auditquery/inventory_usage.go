@@ -31,6 +31,7 @@ type usageCount struct {
 	inventory wire.AuditInventory
 	query     *query
 	counts    keyusage.Counts
+	former    formerLogs
 	percent   int
 }
 
@@ -73,20 +74,17 @@ func (s *Service) inventoryWithUsage(ctx context.Context, c *node.Call, q *inven
 		return wire.AuditInventory{Time: out.Time, Usage: out.Usage}, s.paused.put(id, family, count)
 	}
 
-	former, err := s.formerLogsOf(c, q, out.Usage.From)
-	if err != nil {
-		return wire.AuditInventory{}, err
-	}
-
 	// Former nodes affect only the keys that they knew, so Apply must not see their gaps in the coverage.
-	count.counts.FormerNodesUntil = former.until
+	count.counts.FormerNodesUntil = count.former.keysUntil
 	for _, n := range out.Usage.Nodes {
 		if joinedWithLog(c.View.Trees, n) {
 			count.counts.NewNodes = append(count.counts.NewNodes, n.Node)
 		}
 	}
-	count.counts.Apply(&out, len(q.nodes) > 0 || q.skipRemoved)
-	out.Usage.Extend(former.AuditCoverage)
+	count.counts.Apply(&out, len(q.nodes) > 0)
+	if !q.skipRemoved {
+		out.Usage.Extend(count.former.AuditCoverage)
+	}
 	if q.usage == keyusage.ByOperation {
 		out.Usage.Uses = count.counts.Uses()
 	}
@@ -121,7 +119,7 @@ func newUsageCount(inventory wire.AuditInventory, q *inventoryQuery) *usageCount
 		query: &query{
 			terms:       terms{Mode: counting, Filter: filter, By: keyusage.Columns(detail)},
 			nodes:       q.nodes,
-			skipRemoved: true, // see formerLogsOf
+			skipRemoved: true, // usageCount.former has them instead
 		},
 	}
 }
@@ -159,6 +157,7 @@ func (s *Service) countPage(ctx context.Context, c *node.Call, count *usageCount
 		return badRequest("more than %d keys were used in this period; choose a shorter one", maxUsedKeys)
 	}
 	usage.Extend(f.advance())
+	count.former = f.formerLogsOnPage(false)
 
 	count.percent = 99
 	for _, p := range f.parts {

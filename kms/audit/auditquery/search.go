@@ -28,6 +28,7 @@ const followInterval = time.Second
 // requires read and sudo. Errors: errs.BadRequest, errs.RateLimited, errs.Busy.
 func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditRecords, err error) {
 	err = s.run(ctx, c, operationSearch, rawQuery, func(f *fanout) {
+		defer func() { f.warnOfRemovedNodes(out.AuditCoverage) }()
 		if !f.resolveDescendants(ctx, &out.AuditCoverage) {
 			return
 		}
@@ -54,6 +55,7 @@ func (s *Service) Search(ctx context.Context, c *node.Call, rawQuery string) (ou
 // Count returns one page of totals. Capabilities and errors are as for Search.
 func (s *Service) Count(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditCounts, err error) {
 	err = s.run(ctx, c, operationCount, rawQuery, func(f *fanout) {
+		defer func() { f.warnOfRemovedNodes(out.AuditCoverage) }()
 		if !f.resolveDescendants(ctx, &out.AuditCoverage) {
 			return
 		}
@@ -96,7 +98,6 @@ func (s *Service) run(ctx context.Context, c *node.Call, operation, rawQuery str
 		f.resolveRoles()
 		f.checkMount()
 		f.checkHashes()
-		f.checkRebuild()
 		ask(f)
 		if q.after == "" {
 			f.explainFilters()

@@ -93,7 +93,16 @@ func TestAuditSearchNamesSealedAndKilledNodes(t *testing.T) {
 	wantExit("count --skip-removed", 0)
 	wantExit("report --keys -o csv", 5, missing(killed)+"was removed", "former nodes")
 
+	wantExit("history all", 5, "removed node "+killed.ID(), missing(killed)+"was removed")
+
 	later := time.Now().UTC().Add(time.Hour)
+	for query, want := range map[string]bool{"history?kind=all": false, "count?": false, "count?node=" + killed.ID(): true} {
+		r := alive.DoRetrying("GET", "sys/audit/"+query+"&from="+later.Format(time.RFC3339), root, nil)
+		if r.At("data", "incomplete") != want {
+			t.Errorf("%s after the removal: got %s, want incomplete to be %t", query, r, want)
+		}
+	}
+
 	query := client.InventoryQuery{Key: "web", Usage: "keys", From: later, To: later.Add(time.Hour)}
 	inventory, err := alive.Client(root).Sys().KeyInventory(t.Context(), query)
 	if err != nil {
