@@ -88,6 +88,13 @@ func (s *Service) newFanout(c *node.Call, q *query) (*fanout, error) {
 			return nil, badRequest("the cluster has no node %s; it has %s", stateerr.Quote(id), strings.Join(ids, ", "))
 		}
 	}
+	if len(f.parts) == 0 && !q.skipRemoved { // excluding all other nodes is like naming the removed ones
+		for _, d := range f.departures {
+			if m := list.Member(d.removed); m != nil {
+				f.parts = append(f.parts, &part{id: m.NodeID, position: f.positionOf(*m)})
+			}
+		}
+	}
 	if len(f.parts) == 0 && len(q.notNodes) > 0 {
 		return nil, badRequest("every node is excluded")
 	}

@@ -48,7 +48,7 @@ type historyCursor struct {
 // Capabilities and errors are as for Search.
 func (s *Service) History(ctx context.Context, c *node.Call, rawQuery string) (out wire.AuditHistory, err error) {
 	err = s.run(ctx, c, operationHistory, rawQuery, func(f *fanout) {
-		h := &history{subject: f.query.History, historyCursor: &f.cursor.History}
+		h := &history{subject: f.query.History, historyCursor: &f.cursor.History, parts: f.parts}
 		h.kind = objectKinds[h.Kind]
 		h.kindOfWrite = kindsOfWrites(h.Kind)
 
@@ -116,6 +116,7 @@ type history struct {
 	*historyCursor
 	kind  objectKind // zero for allKinds
 	lacks []string   // caveats
+	parts []*part
 
 	kindOfWrite map[string]string // operation → kind of the objects that it writes
 }
@@ -124,7 +125,7 @@ type history struct {
 func (h *history) changes(records []wire.AuditRecord) (listed []wire.AuditChange) {
 	for _, hit := range records {
 		r := parseRecord(hit.Line)
-		if !h.mayHaveEffect(r) {
+		if !h.mayHaveEffect(r) || h.listedFromAnotherLog(r, hit.Time) {
 			continue
 		}
 
@@ -217,6 +218,17 @@ func (h *history) describeWrite(r *record, change *wire.AuditChange) {
 // isCertain reports whether the record shows that its write took effect.
 func (r *record) isCertain() bool { return r.Outcome == audit.OutcomeOK }
 
+// listedFromAnotherLog reports whether r is the second record of a change that both a follower and the leader recorded.
+// It must stand in for the first one if that log wasn't searched, as when a node has asked for its own removal.
+func (h *history) listedFromAnotherLog(r *record, at time.Time) bool {
+	other := cmp.Or(r.Fields["asked_by"], r.Fields["relayed_to"])
+
+	return slices.ContainsFunc(h.parts, func(p *part) bool {
+		_, oldest := p.beginning()
+		return p.id == other && p.Why == "" && !oldest.After(at)
+	})
+}
+
 // mayHaveEffect reports whether r stands for a write that took effect or may have. An intent does only if it has no
 // outcome.
 func (h *history) mayHaveEffect(r *record) bool {
@@ -234,9 +246,8 @@ func (h *history) mayHaveEffect(r *record) bool {
 
 	op, _ := operation.Named(r.Operation)
 	neverProposed := r.Type == audit.TypeRequest && !op.Local
-	recordedTwice := r.Fields["asked_by"] != "" || r.Fields["relayed_to"] != "" // by a follower and by the leader
 	repeated := r.Fields["idempotent"] == "repeated"
-	if neverProposed || recordedTwice || repeated || r.Fields[wire.AuditUnchanged] == "true" {
+	if neverProposed || repeated || r.Fields[wire.AuditUnchanged] == "true" {
 		return false
 	}
 	return r.Type == audit.TypeIntent || r.Outcome == audit.OutcomeOK || r.Outcome == audit.OutcomeUnknown

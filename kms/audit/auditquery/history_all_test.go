@@ -60,7 +60,9 @@ func TestHistoryOfAllDescribesEachChangeOnce(t *testing.T) {
 	}
 	add(audit.TypeRequest, "sys/seal", nil)
 	add(audit.TypeRequest, "transit/keys/create", nil) // the key existed
-	add(audit.TypeOutcome, "sys/storage/raft/remove-peer", fields{"node_id": "c", "asked_by": "b"})
+	add(audit.TypeOutcome, "sys/storage/raft/remove-peer", fields{"node_id": "b", "asked_by": "b"})
+	searched := n.Core.Store.Identity().NodeID
+	add(audit.TypeOutcome, "sys/storage/raft/remove-peer", fields{"node_id": "c", "asked_by": searched})
 	add(audit.TypeOutcome, "sys/storage/raft/remove-peer", fields{"node_id": "c"})
 	add(audit.TypeOutcome, "jwt/rotate", fields{"imported": "true"})
 	add(audit.TypeOutcome, "jwt/rotate", fields{wire.AuditDevice: "hsm", "key_type": "ed25519"})
@@ -71,6 +73,7 @@ func TestHistoryOfAllDescribesEachChangeOnce(t *testing.T) {
 		"rotated issuer web with a key in the device hsm",
 		"rotated issuer web with an imported key",
 		"removed node c",
+		"removed node b",
 		"sealed the node",
 	}, summariesOf(n, "kind=all"+from))
 
