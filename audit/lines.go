@@ -51,6 +51,7 @@ func (l *Log) Lines(ctx context.Context, seqs Span, pace Pace, visit func(seq ui
 		v := l.view()
 		v.reread = true
 		s := v.around(next)
+		l.Stamp(s.From) // updates the list if the files were replaced, as in a repair
 		last, err := l.segmentLines(&v, s, after, pause, visit)
 		if err == nil && last != s.To {
 			err = l.confirm(&v, s)

@@ -17,7 +17,7 @@ func (a *archiver) prune(ctx context.Context) error {
 	for ctx.Err() == nil {
 		v := a.log.view()
 		disk, _ := a.dir.space() // an unknown disk counts as one with room
-		urgent := disk.free < shortSpace || disk.exhausted()
+		urgent := disk.free < shortSpace
 
 		due := a.due(&v, disk)
 		a.dueTo = 0
@@ -76,7 +76,7 @@ func (a *archiver) heldBy(s dueSegment) string {
 // indexes can be rebuilt, so even a sealed node may delete them.
 func (a *archiver) makeWorkingSpace(due []dueSegment) {
 	for _, s := range due {
-		if disk, _ := a.dir.space(); !disk.exhausted() {
+		if disk, _ := a.dir.space(); disk.free >= workingSpace {
 			return
 		}
 

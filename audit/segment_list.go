@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"maps"
 	"slices"
@@ -64,6 +65,8 @@ func statSegment(dir fs.FS, first uint64) segment {
 		if err == nil && info.Mode().IsRegular() {
 			s.files.add(suffix)
 			s.size += info.Size()
+		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			s.files.add(suffix) // a passing fault of the machine must not look like a deletion
 		}
 	}
 	return s

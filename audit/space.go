@@ -33,13 +33,6 @@ func (d diskSpace) shortfall() int64 {
 	return max(lackingBytes, lackingInodes*bytesPerInode)
 }
 
-// exhausted reports whether even a few small files may not fit.
-func (d diskSpace) exhausted() bool {
-	noInodes := d.inodes > 0 && d.freeInodes < 16
-
-	return d.free < workingSpace || noInodes
-}
-
 // space returns the space that this process may use. After an error, the result describes a disk with plenty of room.
 func (d *directory) space() (diskSpace, error) {
 	var st unix.Statfs_t
@@ -53,8 +46,8 @@ func (d *directory) space() (diskSpace, error) {
 	}
 	disk := diskSpace{size: int64(st.Blocks) * int64(st.Bsize), free: int64(blocks) * int64(st.Bsize)}
 
-	// Some network file systems report a placeholder instead of a number.
-	if st.Ffree <= st.Files && st.Files < 1<<48 {
+	// Some network file systems report 0 or -1 instead of a number.
+	if 0 < st.Ffree && st.Ffree <= st.Files && st.Files < 1<<48 {
 		disk.inodes = int64(st.Files)
 		disk.freeInodes = int64(st.Ffree)
 	}

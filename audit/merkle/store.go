@@ -210,8 +210,42 @@ func (s Store) RenameNote(name, to string) error {
 	return nil
 }
 
-// SyncNote makes such a file survive a power failure.
-func (s Store) SyncNote(name string) error { return errors.Join(s.sync(name), s.sync(".")) }
+// reserveName is a file that only occupies space, enough for a statement with a few dozen findings.
+const (
+	reserveName = ".reserve"
+	reserveSize = 32 << 10
+)
+
+// Reserve sets space aside for the next CommitNote, unless there is some already. It doesn't create the directory.
+func (s Store) Reserve() error {
+	info, err := s.Root.Lstat(path.Join(s.Dir, reserveName))
+	reserved := err == nil && info.Size() >= reserveSize
+	if reserved || !s.Exists() {
+		return nil
+	}
+	return s.write(reserveName, make([]byte, reserveSize), false)
+}
+
+// CommitNote is like WriteNote, but survives a power failure. It uses up the space of Reserve, so it also works on a
+// full disk.
+func (s Store) CommitNote(name string, text []byte) error {
+	if err := s.write(reserveName, text, false); err != nil {
+		return err
+	}
+
+	f, err := s.open(reserveName, os.O_WRONLY)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(f.Truncate(int64(len(text))), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+
+	if err := s.Root.Rename(path.Join(s.Dir, reserveName), path.Join(s.Dir, name)); err != nil {
+		return err
+	}
+	return s.sync(".")
+}
 
 func (s Store) sync(name string) error {
 	f, err := s.open(name, os.O_RDONLY)

@@ -18,8 +18,11 @@ const (
 	minRest    = 10 * time.Minute
 	maxRest    = 7 * 24 * time.Hour
 
-	recentRecords = 200_000    // a self-check looks at these first
-	partRecords   = 10_000_000 // a restart makes it repeat at most these, which take a few minutes
+	recentRecords = 200_000 // a self-check looks at these first
+
+	// A restart makes a self-check repeat at most partRecords, which take a few minutes. The number is a multiple of a
+	// tile's width, so that a part's head can be proved after its records are pruned.
+	partRecords = 10_240_000
 
 	// A self-check reads promptRecords without pausing. After that, it pauses pauseFactor times as long as it
 	// works, and so uses a tenth of one core. maxPause keeps a stalled read from causing a long pause.

@@ -118,7 +118,7 @@ func (s *Service) firstTree(v *replica.View) *auditstate.BeginTree {
 	begin.First, begin.Pruned = on.From, on.From-1
 	if earlier := s.Local(v); len(earlier) > 0 {
 		t := earlier[len(earlier)-1]
-		begin.First, begin.Pruned = max(on.From, min(t.Last(), s.log.Found())+1), min(max(t.Pruned, s.stated(v, t).Pruned), on.From-1)
+		begin.First, begin.Pruned = max(on.From, min(t.Last(), s.log.Found())+1), min(s.recallPruning(v), on.From-1)
 	}
 	begin.Adopted = on.To
 	if own := s.log.Leaves(0); len(own) > 0 {
@@ -147,7 +147,7 @@ func (s *Service) nextTree(v *replica.View, t *auditstate.Tree, problem *auditst
 	}
 	s.say.Error("the audit log contradicts its checkpoint and may have been tampered with; "+
 		"starting a new hash tree; run 'signet audit verify'", "tree", t.ID, "finding", first.Detail)
-	begin.First, begin.Pruned, begin.Previous, begin.Finding = first.Seq, min(t.Pruned, on.From-1), t.ID, problem
+	begin.First, begin.Pruned, begin.Previous, begin.Finding = first.Seq, min(s.recallPruning(v), on.From-1), t.ID, problem
 	if problem.Kind == wire.AuditCut {
 		begin.Kept = s.headBefore(v, t, problem.Seqs.From)
 	}

@@ -48,7 +48,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 	}
 	held := cmp.Or(v.Trees.ByID(t.ID), t) // its findings may be newer than those of t, and are older than the comparison
 	c, err := s.compare(ctx, v, t, o)
-	if err == nil && !c.whole && !c.derived {
+	if err == nil && !c.whole && !c.derived && len(unknown(held, c.Seqs, c.Problems...)) > 0 {
 		// The fault may lie in the tiles that it started from. This can't be resumed after a restart, so it doesn't pause.
 		o = Options{Paced: o.Paced, Visit: o.Visit}
 		c, err = s.compare(ctx, v, t, o)

@@ -18,10 +18,7 @@ import (
 
 // compare is Check without findings. It reads the records once, or twice if it has to repair tiles.
 func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tree, o Options) (*Check, error) {
-	if err := s.recallPruning(); err != nil {
-		return nil, err
-	}
-	prunedBefore := cmp.Or(s.current(v), t).Pruned // still known if the node is sealed meanwhile
+	prunedBefore := s.recallPruning(v) // still known if the node is sealed meanwhile
 	pruned := func() uint64 { return max(prunedBefore, s.Pruned()) }
 
 	heads := s.headsTo(v, t, o.To)

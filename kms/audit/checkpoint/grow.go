@@ -34,6 +34,9 @@ func (s *Service) step(ctx context.Context) (*auditstate.Tree, error) {
 		return nil, err
 	}
 	t := s.current(v)
+	if t != nil {
+		_ = s.log.Tree(t.ID).Reserve() // for signPruning; on a full disk, the next step tries again
+	}
 	if t == nil || t != s.published || t.Last() < s.log.Committed() || t.Pruned < min(s.pruning.Load(), t.Last()) ||
 		s.appended != s.log.Appended() {
 		if v, err = s.latest(ctx); err == nil {
@@ -60,9 +63,7 @@ func (s *Service) current(v *replica.View) *auditstate.Tree {
 
 // grow adds the synced records to the tree, and proposes its new head.
 func (s *Service) grow(ctx context.Context, v *replica.View) (*replica.View, error) {
-	if err := s.recallPruning(); err != nil {
-		return nil, err
-	}
+	s.recallPruning(v)
 
 	v, edge, err := s.resume(ctx, v)
 	if err != nil {
@@ -92,8 +93,8 @@ func (s *Service) grow(ctx context.Context, v *replica.View) (*replica.View, err
 	if v, err = s.propose(ctx, cmd); err != nil {
 		return nil, err
 	}
-	if cmd.Pruned > t.Pruned {
-		s.log.Prune()
+	if cmd.Pruned > t.Pruned || t.Head.Size == 0 || len(cmd.ReadBack) > 0 {
+		s.log.Prune() // it may have been waiting for this checkpoint
 	}
 	return v, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
@@ -40,7 +41,16 @@ func partsOf(t *auditstate.Tree, pruned, size uint64) []part {
 		return parts
 	}
 
-	for end := (oldest/size + 1) * size; end < last; end += size {
+	for end := oldest - (oldest-t.First)%size + size - 1; end < last; end += size {
+		// Only a comparison of a whole finding can tell it from a new change, or see its repair.
+		splitsFinding := slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool {
+			open := f.Problem.Kind != wire.AuditForked && !f.Repaired.Covers(f.Problem.Seqs)
+			return open && f.Problem.Seqs.From < end && end < f.Problem.Seqs.To
+		})
+		if splitsFinding {
+			continue
+		}
+
 		parts[len(parts)-1].to = end
 		parts = append(parts, part{tree: t, from: end})
 	}
@@ -73,6 +83,7 @@ func (s *Service) CheckInParts(ctx context.Context, size uint64, o Options) (pro
 	}
 
 	finished := map[*auditstate.Tree]bool{} // trees that a single comparison has covered
+	rewritten := map[*auditstate.Tree]bool{}
 	for _, p := range parts {
 		pruned := p.to != 0 && p.to <= s.Pruned()
 		if pruned || finished[p.tree] {
@@ -90,11 +101,12 @@ func (s *Service) CheckInParts(ctx context.Context, size uint64, o Options) (pro
 		}
 		problems += len(c.Problems)
 		finished[p.tree] = c.whole
+		rewritten[p.tree] = rewritten[p.tree] || !c.derived
 	}
 
 	for _, t := range local {
 		if !finished[t] {
-			s.setLastCheck(&Check{Tree: t, Time: clock.Now(), derived: true})
+			s.setLastCheck(&Check{Tree: t, Time: clock.Now(), derived: !rewritten[t]})
 		}
 	}
 	return problems, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/audit/merkle"
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/auditstate"
@@ -40,61 +41,77 @@ func (s *Service) announcePruning(seqs audit.Span, urgent bool) bool {
 		return errors.Is(err, errs.ClusterLevel) || !s.log.HasTree()
 	}
 
-	ctx, cancel := context.WithTimeout(s.node.Running, finalWait)
-	defer cancel()
-
-	if err := s.reportGap(ctx, seqs.From); err != nil && !urgent {
-		return false
-	}
-	s.notePruning(seqs.To)
-
 	if urgent {
-		err := s.signPruning(s.node.Running, seqs.To)
+		err := s.signPruning(s.node.Running, seqs)
 		if err != nil && s.node.Running.Err() == nil {
 			s.say.Warn("could not record that audit records will be pruned; retrying", "error", err)
 		}
 		return err == nil
 	}
 
-	t, err := s.step(ctx)
-	return err == nil && t.Pruned >= seqs.To
+	return s.proposePruning(s.node.Running, seqs) == nil // Run logs why checkpoints fail
 }
 
-// reportGap records a finding if records before the oldest segment are gone although they weren't pruned. Once that
-// segment is pruned, no comparison would look for them.
-func (s *Service) reportGap(ctx context.Context, oldest uint64) error {
-	if err := s.recallPruning(); err != nil || s.Pruned()+1 >= oldest {
-		return err
-	}
+// proposePruning makes a checkpoint that declares the seqs as pruned.
+func (s *Service) proposePruning(ctx context.Context, seqs audit.Span) error {
+	ctx, cancel := context.WithTimeout(ctx, replica.WriteTimeout)
+	defer cancel()
 
 	v, err := s.latest(ctx)
 	if err != nil {
 		return err
 	}
 	if s.current(v) == nil {
-		return errBusy // the first tree of this incarnation will say what is pruned
+		return errBusy
 	}
 
 	for _, t := range s.Local(v) {
-		gap := wire.AuditSeqs{From: max(s.Pruned()+1, t.First), To: min(oldest-1, InPlace(t).Last())}
-		if gap.From > gap.To {
-			continue
+		lost, err := s.lostBefore(s.node.Running, v, t, seqs.From)
+		if err == nil {
+			err = s.Report(s.node.Running, t, lost...)
 		}
-
-		result := &merkle.Result{Problems: []wire.AuditProblem{{Kind: wire.AuditRemoved, AuditSeqs: gap}}}
-		if err := s.markMissing(s.node.Running, result); err != nil {
-			return err
-		}
-		if err := s.Report(s.node.Running, t, unknown(t, gap, result.Problems...)...); err != nil {
+		if err != nil {
 			return err
 		}
 	}
-	return nil
+
+	s.notePruning(seqs.To)
+	t, err := s.step(ctx)
+	if err == nil && t.Pruned < seqs.To {
+		return errBusy
+	}
+	return err
 }
 
-// signPruning adds the pruned seqs to the signed statement in the audit directory. That needs neither a quorum nor
-// space for Raft's log. The rest of the statement stays as it is, because it may be evidence of a fork.
-func (s *Service) signPruning(ctx context.Context, seq uint64) error {
+// lostBefore returns the records of t that precede the oldest segment, although they are neither pruned nor part of a
+// finding. Once that segment is pruned, no comparison would look for them.
+func (s *Service) lostBefore(
+	ctx context.Context, v *replica.View, t *auditstate.Tree, oldest uint64,
+) ([]auditstate.Problem, error) {
+	pruned := s.recallPruning(v)
+
+	var known []wire.AuditSeqs
+	for _, f := range t.Findings {
+		absent := f.Problem.Kind == wire.AuditRemoved || f.Problem.Kind == wire.AuditMissing
+		if absent && f.Repaired == nil {
+			known = append(known, wire.AuditSeqs(f.Problem.Seqs))
+		}
+	}
+
+	gap := auditstate.Seqs{From: max(pruned+1, t.First), To: min(oldest-1, InPlace(t).Last())}
+	result := new(merkle.Result)
+	for _, seqs := range subtract(gap, known) {
+		removed := wire.AuditProblem{Kind: wire.AuditRemoved, AuditSeqs: wire.AuditSeqs(seqs)}
+		result.Problems = append(result.Problems, removed)
+	}
+
+	err := s.markMissing(ctx, result)
+	return unknown(t, wire.AuditSeqs(gap), result.Problems...), err
+}
+
+// signPruning adds the pruned seqs, and any loss before them, to the signed statement in the audit directory. That
+// needs neither a quorum nor space for Raft's log. The rest of the statement stays, because it may prove a fork.
+func (s *Service) signPruning(ctx context.Context, seqs audit.Span) error {
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
@@ -108,7 +125,19 @@ func (s *Service) signPruning(ctx context.Context, seq uint64) error {
 	}
 	local := s.Local(v)
 	if len(local) == 0 {
-		return nil // no tree covers the records
+		s.notePruning(seqs.To) // no tree covers the records yet
+		return nil
+	}
+
+	var findings []wire.AuditFinding // reconcile reports them
+	for _, t := range local {
+		lost, err := s.lostBefore(ctx, v, t, seqs.From)
+		if err != nil {
+			return err
+		}
+		for _, p := range lost {
+			findings = append(findings, wire.AuditFinding{Time: clock.Now().UTC(), AuditProblem: describeProblem(p)})
+		}
 	}
 
 	t := local[len(local)-1]
@@ -116,33 +145,33 @@ func (s *Service) signPruning(ctx context.Context, seq uint64) error {
 		if stated := s.stated(v, t); stated.ID != "" {
 			*d = *stated
 		}
-		d.Pruned = max(d.Pruned, t.Pruned, seq)
+		d.Pruned = max(d.Pruned, t.Pruned, seqs.To)
+		d.Findings = append(d.Findings, findings...)
 	})
 	if err != nil {
 		return err
 	}
-
-	store := s.log.Tree(t.ID)
-	if err := store.WriteNote(auditproof.StatementFile, signed.Statement); err != nil {
+	if err := s.log.Tree(t.ID).CommitNote(auditproof.StatementFile, signed.Statement); err != nil {
 		return err
 	}
-	return store.SyncNote(auditproof.StatementFile)
+
+	s.notePruning(seqs.To)
+	return nil
 }
 
-// recallPruning continues the pruning that an earlier process signed, but didn't get to tell the cluster about. It
-// counts only records that are gone, because a log that was cut uses its seqs again.
-func (s *Service) recallPruning() error {
-	v, err := s.view()
-	if err != nil {
-		return err
+// recallPruning continues the pruning that an earlier process signed, but that the state lacks. It counts only records
+// that are gone, because a log that was cut uses its seqs again. It returns the highest pruned seq.
+func (s *Service) recallPruning(v *replica.View) uint64 {
+	local := s.Local(v)
+	if len(local) == 0 {
+		return s.pruning.Load()
 	}
 
-	if t := s.current(v); t != nil {
-		if stated := s.stated(v, t); stated.Pruned > t.Pruned {
-			s.notePruning(min(stated.Pruned, s.log.Extent().From-1))
-		}
+	t := local[len(local)-1]
+	if stated := s.stated(v, t); stated.Pruned > t.Pruned {
+		s.notePruning(min(stated.Pruned, s.log.Extent().From-1))
 	}
-	return nil
+	return max(t.Pruned, s.pruning.Load())
 }
 
 // pruneTiles removes the tiles of leaves whose records are pruned, in all trees of this directory.

@@ -26,7 +26,7 @@ const (
 	poll        = 250 * time.Millisecond // how soon an unseal is noticed, and the pause between steps of catching up
 	retry       = time.Second            // after a checkpoint has failed
 	maxRetry    = time.Minute            // after one that took long to fail
-	finalWait   = 2 * time.Second        // for the checkpoint before a seal, a stop or pruning
+	finalWait   = 2 * time.Second        // for the checkpoint before a seal or a stop
 	repairWait  = 5 * time.Second        // for tiles that a request needs
 	maxReadBack = 100_000                // records that one checkpoint reads from disk
 	maxUnhashed = 10_000_000             // seqs after the last checkpoint of an earlier process; their tiles take 320 MB

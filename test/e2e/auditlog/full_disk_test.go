@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/test/harness/apitest"
 	"github.com/signet-kms/signet/test/harness/fixture"
 	"github.com/signet-kms/signet/test/harness/poll"
@@ -74,6 +75,9 @@ func awaitSigning(t *testing.T, n *apitest.Node) {
 func TestSIGHUPFreesAFullDisk(t *testing.T) {
 	t.Parallel()
 	n, mount := crowdedNode(t)
+	for _, index := range filesMatching(t, n, "*.idx") {
+		apitest.NoError(t, os.Truncate(index, 0)) // deleting it will free nothing
+	}
 	free := fixture.FillDisk(t, mount)
 	poll.Eventually(t, "the node rejects requests", func() bool { return fixture.Sign(n, "web").Status == 503 })
 
@@ -113,6 +117,25 @@ func TestANearlyFullNodePrunesOnceItIsUnsealed(t *testing.T) {
 	n.Unseal()
 	awaitSigning(t, n)
 	fixture.WantLogsWhole(t, n, 1)
+}
+
+func TestPruningOnAShortDiskDoesNotCoverUpARemovedSegment(t *testing.T) {
+	t.Parallel()
+	n, _ := crowdedNode(t)
+	n.Tampers()
+	apitest.NoError(t, os.Remove(filesMatching(t, n, "*.gz")[0]))
+
+	addKeepSize(t, n)
+	n.Signal(syscall.SIGHUP)
+	poll.Eventually(t, "the node prunes", func() bool { return prunedSegments(n) > 0 })
+
+	findings := fixture.FindingsAfterVerify(t, n)
+	if len(findings) != 1 {
+		t.Fatalf("got the findings %+v, want one", findings)
+	}
+	if got := findings[0].Kind; got != wire.AuditRemoved {
+		t.Errorf("the finding's kind is %s, want %s", got, wire.AuditRemoved)
+	}
 }
 
 // The Helm chart sets keep_size to three quarters of the volume. The records of key reads compress so well that their

@@ -93,12 +93,37 @@ func TestACheckInPartsRecordsAFindingAndItsRepair(t *testing.T) {
 		t.Fatalf("got the findings %q, want %q", got, want)
 	}
 
-	log, err := os.OpenFile(n.AuditPath("audit.log"), os.O_WRONLY, 0)
-	n.Succeeds(err)
-	_, err = log.Write(intact)
-	n.Succeeds(errors.Join(err, log.Close()))
+	overwriteLog(n, intact)
 	checkAll()
 	if n.Checkpoint().Findings[0].Repaired == nil {
 		t.Error("the repair wasn't recorded")
 	}
+}
+
+func TestAFindingAcrossTwoPartsHidesNoLaterEdit(t *testing.T) {
+	t.Parallel()
+	n := checkedNode(t)
+	n.AddRecords(3 * partSize)
+	n.Checkpoint()
+	for seq := uint64(partSize - 1); seq <= partSize+1; seq++ {
+		n.ChangeRecord(seq)
+	}
+	changed := finding(wire.AuditChanged, partSize-1, partSize+1)
+	wantFindings(n, changed)
+
+	overwriteLog(n, bytes.ReplaceAll(n.AuditLog(), []byte("killer"), []byte("miller")))
+	_, err := n.Checkpoints.CheckInParts(t.Context(), partSize, checkpoint.Options{})
+	n.Succeeds(err)
+
+	if got, want := findings(n), []string{changed, changed}; !slices.Equal(got, want) {
+		t.Errorf("got the findings %q, want %q", got, want)
+	}
+}
+
+// overwriteLog doesn't truncate the active segment, which the node would take for a rotation.
+func overwriteLog(n *kmstest.Node, text []byte) {
+	log, err := os.OpenFile(n.AuditPath("audit.log"), os.O_WRONLY, 0)
+	n.Succeeds(err)
+	_, err = log.Write(text)
+	n.Succeeds(errors.Join(err, log.Close()))
 }
