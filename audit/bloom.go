@@ -11,7 +11,7 @@ import (
 const (
 	bucketSize   = 64
 	bucketData   = bucketSize - crc32.Size
-	bucketValues = 30 // 16 bits a value: about one false positive in 1,000
+	bucketValues = 15 // 32 bits a value: about one false positive in 60,000
 	bloomProbes  = 8
 )
 

@@ -2,11 +2,12 @@ package audit
 
 import (
 	"bufio"
-	"compress/gzip"
 	"context"
 	"errors"
 	"io/fs"
 	"os"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // errChanged means that another program modified a segment during compression.
@@ -63,7 +64,7 @@ func (d *directory) size(name string) int64 {
 }
 
 // writeMembers writes the lines of a segment to w as gzip members. It returns their index and their
-// Bloom filters, which take about a hundredth of the segment's size.
+// Bloom filters, which take about a fiftieth of the segment's size.
 func writeMembers(ctx context.Context, w *os.File, dir fs.FS, first uint64) (x *index, filters []byte, err error) {
 	x = new(index)
 	buffered := bufio.NewWriterSize(w, 256<<10)

@@ -2,10 +2,11 @@ package audit
 
 import (
 	"bufio"
-	"compress/gzip"
 	"io"
 	"math"
 	"sort"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // gzipStart is the beginning of a gzip member, in the compressed file and in its content.
