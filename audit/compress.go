@@ -76,6 +76,7 @@ func writeMembers(ctx context.Context, w *os.File, dir fs.FS, first uint64) (x *
 			return err
 		}
 		zip.Reset(buffered)
+		m.facets = allFacets
 		filters = appendFilter(filters, &m, terms)
 		x.Members, x.Last = append(x.Members, m), m.Last
 		x.fingerprint, err = fingerprintOf(w)
@@ -90,6 +91,7 @@ func writeMembers(ctx context.Context, w *os.File, dir fs.FS, first uint64) (x *
 		}
 		m.add(line, rec.Seq, rec.Time)
 		terms = appendTerms(terms, &rec.Record)
+		terms = appendFacets(terms, &rec.Record)
 		_, err := zip.Write(line)
 		return err
 	})

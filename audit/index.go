@@ -11,7 +11,8 @@ import (
 )
 
 // An index file has a head, a table of members, the CRC-32 of both, and the members' Bloom filters.
-// Numbers are little-endian, of 8 bytes.
+// Numbers are little-endian, of 8 bytes. A member's facets are the upper half of the number with its checksum.
+// Releases up to 0.8.0 write zero there and ignore it, so neither an upgrade nor a rollback rebuilds an index.
 const (
 	indexMagic = "signetx5" // an index of another format is rebuilt
 	indexHead  = 4 * 8      // magic, fingerprint of the compressed file, number of members
@@ -56,7 +57,7 @@ func (x *index) encode() []byte {
 	}
 	put(x.Size, int64(x.trailer), int64(len(x.Members)))
 	for _, m := range x.Members {
-		put(int64(m.Last), m.Offset, m.Size, int64(m.Sum), m.buckets,
+		put(int64(m.Last), m.Offset, m.Size, int64(m.facets)<<32|int64(m.Sum), m.buckets,
 			m.Oldest.Unix(), int64(m.Oldest.Nanosecond()), m.Newest.Unix(), int64(m.Newest.Nanosecond()))
 	}
 	put(int64(crc32.Update(uint32(x.Members[0].First), crc32.IEEETable, b)))
@@ -82,11 +83,17 @@ func decodeIndex(r io.Reader, zipped fs.File, first uint64) (*index, error) {
 	}
 	start, filter := int64(0), int64(len(b))
 	for range count {
-		m := member{
-			First: x.Last + 1, Start: start, filter: filter,
-			Last: uint64(next()), Offset: next(), Size: next(), Sum: uint32(next()), buckets: next(),
-			Oldest: time.Unix(next(), next()).UTC(), Newest: time.Unix(next(), next()).UTC(),
-		}
+		m := member{First: x.Last + 1, Start: start, filter: filter}
+		m.Last = uint64(next())
+		m.Offset = next()
+		m.Size = next()
+		facetsAndSum := next()
+		m.facets = facet(facetsAndSum >> 32)
+		m.Sum = uint32(facetsAndSum)
+		m.buckets = next()
+		m.Oldest = time.Unix(next(), next()).UTC()
+		m.Newest = time.Unix(next(), next()).UTC()
+
 		if m.Last < m.First || m.Size < 1 || m.Size > maxMember || m.buckets < 1 {
 			return nil, errIndex
 		}

@@ -28,6 +28,7 @@ type member struct {
 	Offset  int64 // position in the compressed file
 	filter  int64 // position of the Bloom filter in the index file
 	buckets int64 // length of the Bloom filter
+	facets  facet // those that the Bloom filter contains
 }
 
 // endsBefore reports whether line must begin a new member.

@@ -96,6 +96,7 @@ func (l *Log) Yield(ctx context.Context, work time.Duration, p Priority) error {
 type scanning struct {
 	Scan
 	terms   needles
+	filters filterReader
 	damaged bool // the current segment failed its check, so every line is parsed to find the bad ones
 	batches []batchLines
 	entries []Entry
@@ -123,7 +124,15 @@ func (c *scanning) wants(r *segmentReader, m *member) bool {
 		return false
 	}
 	c.damaged = r.index == nil && r.archive.isDamaged(r.span.From)
-	return r.mayHave(m, c.terms)
+	if r.index == nil {
+		return true
+	}
+
+	ruledOut, err := c.filters.rulesOut(r.index, m, c.terms)
+	if err != nil {
+		r.archive.suspectIndex(r.span.From)
+	}
+	return !ruledOut
 }
 
 func (c *scanning) visit(p *piece) bool {

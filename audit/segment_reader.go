@@ -19,7 +19,6 @@ type segmentReader struct {
 	name    string
 	file    *os.File
 	index   *os.File // nil unless the layout comes from it
-	probed  bucket
 }
 
 // openToRead opens a file without blocking on a named pipe.
@@ -130,18 +129,6 @@ func (r *segmentReader) pieces() []piece {
 
 func (r *segmentReader) complete() bool {
 	return !slices.ContainsFunc(r.pieces(), func(p piece) bool { return p.member == nil })
-}
-
-// mayHave is false only if an intact part of the index rules the terms out.
-func (r *segmentReader) mayHave(m *member, terms needles) bool {
-	return r.index == nil || terms.met(func(t *needle) bool {
-		n := int64(t.hash % uint64(m.buckets))
-		if _, err := r.index.ReadAt(r.probed[:], m.filter+n*bucketSize); err != nil || !r.probed.valid(m, n) {
-			r.archive.suspectIndex(r.span.From)
-			return true
-		}
-		return r.probed.has(t.hash)
-	})
 }
 
 // memberBuffer is the reusable memory for reading one member.

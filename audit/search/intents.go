@@ -11,10 +11,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-const (
-	maxIntents = 2000 // most intents that wait for their outcomes
-	maxLookups = 64   // most request IDs for which the index beats reading everything
-)
+const maxIntents = 2000 // most intents that wait for their outcomes
 
 // intents holds the intents whose outcome has not been seen. A write is counted at its outcome, and
 // at its intent only if the log has no outcome, as after a crash.
@@ -56,7 +53,7 @@ func (open intents) closeAll(ctx context.Context, log *audit.Log) (holes []audit
 			ids = append(ids, audit.Term{Field: "request_id", Value: id.request})
 		}
 	}
-	if len(ids) == len(open) && len(ids) <= maxLookups {
+	if len(ids) == len(open) {
 		terms = append(terms, ids)
 	}
 	var pruned error

@@ -32,6 +32,7 @@ func hasKind(r *audit.Record, kind string) bool {
 
 // kindOf classifies a record by its operation and, where that is ambiguous, by its method. An unknown
 // operation is a change unless its method only reads, so that a new write is never hidden among the reads.
+// audit.KindTerms must agree with these rules.
 func kindOf(r *audit.Record) string {
 	op, _ := operation.Named(r.OperationName())
 	switch {

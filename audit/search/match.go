@@ -88,75 +88,6 @@ func tokenName(name string) string {
 	}, name)
 }
 
-// terms returns values that every matching batch has, the most selective first.
-func (m *matcher) terms() (all [][]audit.Term) {
-	anyOf := func(terms ...audit.Term) {
-		if len(terms) > 0 && terms[0].Value != "" {
-			all = append(all, slices.DeleteFunc(terms, func(t audit.Term) bool { return t.Value == "" }))
-		}
-	}
-	anyOf(audit.Term{Field: "request_id", Value: m.RequestID})
-	anyOf(audit.Term{Field: "jti", Value: m.JTI})
-	anyOf(audit.Term{Field: audit.FieldTraceID, Value: m.TraceID})
-	anyOf(audit.Term{Field: audit.FieldCorrelationID, Value: m.CorrelationID})
-	var hashes []audit.Term
-	for _, h := range m.Hashes {
-		hashes = append(hashes, audit.Term{Value: h})
-	}
-	anyOf(hashes...)
-	anyOf(termsOf("accessor", m.Accessors)...)
-	anyOf(termsOf("operation", slices.Sorted(maps.Keys(m.Operations)))...)
-	if m.MayHaveKID != nil { // also all records that can name a version without its kid
-		ofType := func(name string) audit.Term { return audit.Term{Field: "type", Value: name} }
-		anyOf(audit.Term{Value: m.KID}, ofType(audit.TypeChunk), ofType(audit.TypeIntent), ofType(audit.TypeOutcome),
-			operationTerm(operationRewrap), operationTerm("jwt/revoke"), operationTerm("jwt/revocation"))
-	} else {
-		anyOf(audit.Term{Value: m.KID}, audit.Term{Value: m.KIDKey})
-	}
-	if len(m.WhoRoles) == 0 { // roles are not indexed
-		anyOf(audit.Term{Value: m.Who}, audit.Term{Value: m.token})
-	}
-	for _, value := range []string{m.Accessor, m.Application, m.Code, m.Key, m.Type} {
-		anyOf(audit.Term{Value: value})
-	}
-	if m.network.IsSingleIP() {
-		anyOf(audit.Term{Value: m.network.Addr().String(), Respelled: true})
-	}
-	if !strings.HasSuffix(m.Operation, "*") {
-		anyOf(operationTerm(m.Operation))
-	}
-	outcome := []audit.Term{{Field: "outcome", Value: m.Outcome, Respelled: m.Outcome == audit.OutcomeRefused}} // an item has only a code
-	if m.Outcome == audit.OutcomeOK {
-		for _, code := range operation.MissingCodes() { // see asMatched
-			outcome = append(outcome, audit.Term{Field: "code", Value: code})
-		}
-	}
-	anyOf(outcome...)
-	return all
-}
-
-// termsOf returns a term for each of a field's values, or none if reading everything is faster.
-func termsOf(field string, values []string) (terms []audit.Term) {
-	if len(values) > maxLookups {
-		return nil
-	}
-	for _, value := range values {
-		terms = append(terms, audit.Term{Field: field, Value: value})
-	}
-	return terms
-}
-
-// operationTerm returns the term for an OperationName. The line of a refused request has only its
-// path, which may begin with any mount.
-func operationTerm(name string) audit.Term {
-	for _, mount := range []string{"transit", "auth/approle"} {
-		if strings.HasPrefix(name, mount+"/") {
-			return audit.Term{Value: name, Skip: len(mount)}
-		}
-	}
-	return audit.Term{Value: name}
-}
-
 // asMatched returns r as filters and counts see it. A permitted read that found nothing is recorded as
 // refused, but is matched as a success. It keeps its code unless it is an empty list, which has none today.
 func asMatched(r *audit.Record) *audit.Record {
@@ -254,7 +185,11 @@ func (m *matcher) wantsType(recordType string) bool {
 func (m *matcher) matchesMount(r *audit.Record) bool {
 	return m.Mount == "" || m.Mount == r.Mount() || m.Mount == mountOf(r) || m.Mount == mountpath.Token && strings.HasPrefix(r.Path, mountpath.Token+"/") ||
 		m.Mount == r.Fields["to"] && r.Fields["mount"] != "" ||
-		m.Mount == "transit" && (m.Key != "" || m.KID != "") && strings.HasPrefix(r.OperationName(), "jwt/")
+		m.mountIncludesIssuers() && strings.HasPrefix(r.OperationName(), "jwt/")
+}
+
+func (m *matcher) mountIncludesIssuers() bool {
+	return m.Mount == "transit" && (m.Key != "" || m.KID != "")
 }
 
 // matchesOperation compares a prefix with the whole path of a record that has no operation, because
