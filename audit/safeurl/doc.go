@@ -3,8 +3,8 @@
 //
 // It never hides a host or a path, so it can't protect a secret that is part of the path.
 //
-// The audit log, the server log, and the API's errors each pass all of their text through [Redact], so other code
-// needs this package only before it shortens a text, or to record an HMAC instead.
+// The audit log, the server log, and the API's errors each pass all of their text through this package, so other code
+// needs it only before it shortens a text, or to record an HMAC of its own.
 //
 // Start reading at [Replace].
 package safeurl

@@ -22,6 +22,7 @@ var (
 	query    = regexp.MustCompile(`://[^\s"?#]*(?:\?([^\s"]+)|#([^\s"]*=[^\s"]*))`)
 
 	alreadyHidden = regexp.MustCompile(`^(hmac-sha256:[0-9a-f]{64}|\[redacted\])$`)
+	hmacInURL     = regexp.MustCompile(`(://|[?#])hmac-sha256:[0-9a-f]{64}`)
 )
 
 // MayNeedRedacting is a cheap test for a line that is already encoded. If it is false, [Redact] would change nothing.
@@ -34,6 +35,20 @@ func MayNeedRedacting(line []byte) bool {
 // Redact replaces the credentials of every URL in text with "[redacted]".
 func Redact(text string) string {
 	return Replace(text, func(string) string { return redacted })
+}
+
+// IsRedacted reports whether text appears to have a URL that [Redact] has changed.
+func IsRedacted(text string) bool {
+	_, rest, _ := strings.Cut(text, "://")
+	return strings.Contains(rest, redacted)
+}
+
+// RedactHMACs replaces the HMACs that stand for the credentials of URLs with "[redacted]".
+func RedactHMACs(text string) string {
+	if !strings.Contains(text, "://") {
+		return text
+	}
+	return hmacInURL.ReplaceAllString(text, "${1}"+redacted)
 }
 
 // Replace replaces the credentials of every URL in text with the result of hide. It keeps a part that is already

@@ -108,7 +108,12 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err
 	}
-	c, m, open := new(Counts), newMatcher(q.Filter), intents{}
+	m, err := matcherFor(log, q.Filter)
+	if err != nil {
+		return nil, err
+	}
+
+	c, open := new(Counts), intents{}
 	q.After, q.Before = q.Filter.narrow(q.After, q.Before)
 	w := newWalk(log, &c.Progress, q.After, q.Before, false)
 	g := newGrouper(c, q.By, q.Every, min(cmp.Or(q.Groups, DefaultGroups), MaxGroups), min(cmp.Or(q.Bytes, maxGroupBytes), maxGroupBytes))

@@ -12,6 +12,9 @@ import (
 // ErrInvalid is wrapped by the errors for a malformed question. They quote none of its values.
 var ErrInvalid = errors.New("invalid audit search")
 
+// ErrNoKey means that a filter has a URL whose HMACs can't be computed.
+var ErrNoKey = errors.New("can't search the audit log for this URL because the node is sealed")
+
 // Filter selects records. A record must meet every field that is set. Only Texts is not compared exactly.
 //
 // A batch is matched as a whole: its chunks have the caller, address and outcome of its request

@@ -44,7 +44,7 @@ type Result struct {
 }
 
 // Find returns the committed records that match q. At the deadline of ctx it returns the hits so
-// far, with StoppedDeadline and no error. It returns ErrInvalid, context.Canceled, or an error if
+// far, with StoppedDeadline and no error. It returns ErrInvalid, ErrNoKey, context.Canceled, or an error if
 // the log cannot be read at all.
 func Find(ctx context.Context, log *audit.Log, q Query) (*Result, error) {
 	if err := q.Filter.Validate(); err != nil {
@@ -53,11 +53,16 @@ func Find(ctx context.Context, log *audit.Log, q Query) (*Result, error) {
 	if q.Limit < 0 || q.Bytes < 0 {
 		return nil, invalid("a limit cannot be negative")
 	}
-	r, m := &Result{Hits: []Hit{}}, newMatcher(q.Filter)
+	m, err := matcherFor(log, q.Filter)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &Result{Hits: []Hit{}}
 	q.After, q.Before = q.Filter.narrow(q.After, q.Before)
 	w := newWalk(log, &r.Progress, q.After, q.Before, q.NewestFirst)
 	limit, room := min(cmp.Or(q.Limit, DefaultLimit), MaxLimit), min(cmp.Or(q.Bytes, DefaultBytes), MaxBytes)
-	err := w.run(ctx, m, func(batch []audit.Entry) {
+	err = w.run(ctx, m, func(batch []audit.Entry) {
 		hits := m.hits(batch)
 		if q.NewestFirst {
 			slices.Reverse(hits)

@@ -47,29 +47,46 @@ func eventOf(r *audit.Record) event {
 type matcher struct {
 	Filter
 	network   netip.Prefix
-	token     string   // the display name of a token that was named Who
-	lowered   []string // Texts in lower case
+	token     string // the display name of a token that was named Who
 	accessors map[string]bool
 	excluded  []*matcher
 	doubts    []string // of the events that were left out
+
+	// The values of Filter that may contain URLs.
+	who, kid, jti, correlationID identifier
+	texts                        []identifier
+
+	redacted *matcher // finds the records for DoubtURL; nil if there can be none
 
 	// The result for the current batch.
 	events  []event
 	dropped bool // an event matched, but is excluded
 }
 
-func newMatcher(f Filter) *matcher {
+// newMatcher returns a matcher without a key, for which a URL matches its redacted form. See matcherFor.
+func newMatcher(f Filter) *matcher { return newURLMatcher(f, audit.URLHider{}) }
+
+func newURLMatcher(f Filter, hider audit.URLHider) *matcher {
 	network, _ := parseNetwork(f.Address)
-	m := &matcher{Filter: f, network: network, token: tokenName(f.Who)}
+	m := &matcher{
+		Filter:        f,
+		network:       network,
+		token:         tokenName(f.Who),
+		who:           newIdentifier(f.Who, hider),
+		kid:           newIdentifier(f.KID, hider),
+		jti:           newIdentifier(f.JTI, hider),
+		correlationID: newIdentifier(f.CorrelationID, hider),
+	}
+
 	m.accessors = make(map[string]bool, len(f.Accessors))
 	for _, accessor := range f.Accessors {
 		m.accessors[accessor] = true
 	}
 	for _, text := range f.Texts {
-		m.lowered = append(m.lowered, strings.ToLower(text))
+		m.texts = append(m.texts, newIdentifier(text, hider))
 	}
 	for _, x := range f.Exclude {
-		m.excluded = append(m.excluded, newMatcher(x))
+		m.excluded = append(m.excluded, newURLMatcher(x, hider))
 	}
 	return m
 }
@@ -104,6 +121,20 @@ func asMatched(r *audit.Record) *audit.Record {
 
 // match returns the matching events of a record or batch. They are valid until the next call.
 func (m *matcher) match(batch []audit.Entry) []event {
+	events := m.matchEvents(batch)
+	if m.redacted != nil && len(m.redacted.matchEvents(batch)) > len(events) {
+		m.addDoubt(DoubtURL)
+	}
+	return events
+}
+
+func (m *matcher) addDoubt(doubt string) {
+	if !slices.Contains(m.doubts, doubt) {
+		m.doubts = append(m.doubts, doubt)
+	}
+}
+
+func (m *matcher) matchEvents(batch []audit.Entry) []event {
 	r := asMatched(batch[0].Record.WithSample())
 	m.events, m.dropped = m.events[:0], false
 	if !m.matchesRequest(r) || !is(m.Type, r.Type) && m.Type != batch[len(batch)-1].Record.Type {
@@ -159,7 +190,8 @@ func (m *matcher) matchesRequest(r *audit.Record) bool {
 }
 
 func (m *matcher) matchesTrace(r *audit.Record) bool {
-	return is(m.TraceID, r.Fields[audit.FieldTraceID]) && is(m.CorrelationID, r.Fields[audit.FieldCorrelationID])
+	return is(m.TraceID, r.Fields[audit.FieldTraceID]) &&
+		m.correlationID.is(audit.FieldCorrelationID, r.Fields[audit.FieldCorrelationID])
 }
 
 func (m *matcher) matchesOperations(r *audit.Record) bool {
@@ -171,7 +203,8 @@ func (m *matcher) matchesOperations(r *audit.Record) bool {
 }
 
 func (m *matcher) matchesWho(r *audit.Record) bool {
-	return is(m.Who, r.Accessor) || m.Who == r.DisplayName || m.token == r.DisplayName || m.Who == r.Application ||
+	return is(m.Who, r.Accessor) || m.who.is("display_name", r.DisplayName) ||
+		m.token == r.DisplayName || m.Who == r.Application ||
 		len(m.WhoRoles) > 0 && slices.Contains(m.WhoRoles, r.Fields["role"]) && (r.Accessor == "" || mountpath.IsLogin(r.OperationName()))
 }
 
@@ -212,7 +245,7 @@ func inMount(r *audit.Record, mount string) bool {
 // with which a rewrap decrypted, or the key that encrypts a JWT. e becomes an event of that one.
 func (m *matcher) matchesKey(r *audit.Record, e *event) bool {
 	if namesKey(r, m.Key) {
-		if is(m.KeyVersion, e.version) && (is(m.KID, kidOf(r, e)) || r.KID == "" && m.matchesWithoutKID(r, e, e.version)) {
+		if is(m.KeyVersion, e.version) && (m.kid.is("kid", kidOf(r, e)) || r.KID == "" && m.matchesWithoutKID(r, e, e.version)) {
 			return true
 		}
 		if r.Operation == operationRewrap && e.version != 0 {
@@ -220,7 +253,7 @@ func (m *matcher) matchesKey(r *audit.Record, e *event) bool {
 		}
 	}
 	e.key, e.kid, e.version = r.Encryption()
-	return (m.Key != "" || m.KID != "") && is(m.Key, e.key) && is(m.KID, e.kid) && is(m.KeyVersion, e.version)
+	return (m.Key != "" || m.KID != "") && is(m.Key, e.key) && m.kid.is("encrypted_kid", e.kid) && is(m.KeyVersion, e.version)
 }
 
 // matchesWithoutKID reports whether the given version of r's key may be the one that has the filter's kid.
@@ -287,9 +320,7 @@ func (m *matcher) offer(r *audit.Record, e event, it *audit.ItemHash) {
 		}
 	}
 	if e.doubt != "" {
-		if !slices.Contains(m.doubts, e.doubt) {
-			m.doubts = append(m.doubts, e.doubt)
-		}
+		m.addDoubt(e.doubt)
 		return
 	}
 	m.events = append(m.events, e)
@@ -300,29 +331,27 @@ func (m *matcher) matchesItem(r *audit.Record, e *event, it *audit.ItemHash) boo
 	hashed := func(h string) bool {
 		return h == it.Input || h == it.Output || slices.ContainsFunc(it.Claims, func(c audit.Claim) bool { return c.Value == h })
 	}
-	return is(m.JTI, it.JTI) && is(m.Outcome, e.outcome) && is(m.Code, e.code) && m.matchesKey(r, e) &&
+	return m.jti.is("jti", it.JTI) && is(m.Outcome, e.outcome) && is(m.Code, e.code) && m.matchesKey(r, e) &&
 		(len(m.Hashes) == 0 || slices.ContainsFunc(m.Hashes, hashed)) &&
-		!slices.ContainsFunc(m.lowered, func(text string) bool { return !hasText(r, e, it, text) })
+		!slices.ContainsFunc(m.texts, func(text identifier) bool { return !hasText(r, e, it, text) })
 }
 
-// hasText reports whether a value of the request or the item contains text, which is in lower case.
-// Names of fields do not count, because all records have them. Keyed hashes count only from their
-// beginning, or short texts would match their random digits.
-func hasText(r *audit.Record, e *event, it *audit.ItemHash, text string) bool {
-	has := func(value string) bool {
-		if strings.HasPrefix(value, audit.HashPrefix) {
-			return len(text) > len(audit.HashPrefix) && strings.HasPrefix(value, text)
-		}
-		return len(value) > 0 && strings.Contains(strings.ToLower(value), text)
-	}
-	for _, value := range r.Fields {
-		if has(value) {
+// hasText reports whether a value of the request or the item contains text. Names of fields do not count, because all
+// records have them.
+func hasText(r *audit.Record, e *event, it *audit.ItemHash, text identifier) bool {
+	for name, value := range r.Fields {
+		if text.isPartOf(name, value) {
 			return true
 		}
 	}
-	hasClaim := func(c audit.Claim) bool { return has(c.Value) }
+	if text.isPartOf("display_name", r.DisplayName) || text.isPartOf("kid", r.KID) || text.isPartOf("jti", it.JTI) {
+		return true
+	}
+
+	has := func(value string) bool { return value != "" && text.isPartOf("", value) }
+	hasClaim := func(c audit.Claim) bool { return text.isPartOf(audit.ClaimField(c.Name), c.Value) }
 	return slices.ContainsFunc([]string{
-		r.RequestID, r.Operation, r.Method, r.Path, r.Accessor, r.DisplayName, r.Application, r.Remote, r.Key, r.KID, r.Alg, r.Issuer, r.Profile,
-		r.Detail, r.Proposal, e.outcome, e.code, it.JTI, it.Input, it.Output,
+		r.RequestID, r.Operation, r.Method, r.Path, r.Accessor, r.Application, r.Remote, r.Key, r.Alg, r.Issuer, r.Profile,
+		r.Detail, r.Proposal, e.outcome, e.code, it.Input, it.Output,
 	}, has) || slices.ContainsFunc(r.Policies, has) || slices.ContainsFunc(it.Claims, hasClaim)
 }

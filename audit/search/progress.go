@@ -16,6 +16,7 @@ const (
 	DoubtMoved  = "moved"  // see Filter.KIDSince
 	DoubtKID    = "kid"    // see Filter.MayHaveKID
 	DoubtRewrap = "rewrap" // it does not name the one version that decrypted
+	DoubtURL    = "url"    // it has "[redacted]" where the filter's URL has credentials
 )
 
 // MaxHoles is the number of holes after which a search stops, so that none goes unreported.

@@ -14,9 +14,9 @@ import (
 func (m *matcher) terms() [][]audit.Term {
 	all := [][]audit.Term{
 		termsOf("request_id", m.RequestID),
-		termsOf("jti", m.JTI),
+		termsOf("jti", m.jti.forms("jti")...),
 		termsOf(audit.FieldTraceID, m.TraceID),
-		termsOf(audit.FieldCorrelationID, m.CorrelationID),
+		termsOf(audit.FieldCorrelationID, m.correlationID.forms(audit.FieldCorrelationID)...),
 		termsOf("", m.Hashes...),
 		termsOf("accessor", m.Accessors...),
 		termsOf("operation", slices.Sorted(maps.Keys(m.Operations))...),
@@ -51,7 +51,7 @@ func termsOf(field string, values ...string) (terms []audit.Term) {
 }
 
 func (m *matcher) kidTerms() []audit.Term {
-	terms := termsOf("", m.KID)
+	terms := termsOf("", m.kid.forms("kid", "encrypted_kid")...)
 	if terms == nil {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (m *matcher) kidTerms() []audit.Term {
 }
 
 func (m *matcher) whoTerms() []audit.Term {
-	terms := termsOf("", m.Who)
+	terms := termsOf("", m.who.forms("display_name")...)
 	if terms == nil {
 		return nil
 	}

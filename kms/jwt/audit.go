@@ -82,10 +82,10 @@ func recordItems(c *node.Call, a *gate.Admission, items []audit.ItemHash) {
 
 // itemSize returns an upper bound on an item's size in JSON. Escaping can turn one byte into six.
 func itemSize(it *audit.ItemHash) int {
-	size := 128 + len(it.Input) + len(it.Output) + len(it.Code) + len(it.JTI)
+	size := 128 + len(it.Input) + len(it.Output) + len(it.Code) + audit.HiddenSize(it.JTI)
 	for i := range it.Claims {
 		for _, text := range [...]string{it.Claims[i].Name, it.Claims[i].Value} {
-			size += 3 + len(text)
+			size += 3 + audit.HiddenSize(text)
 			for j := range len(text) {
 				if b := text[j]; b < ' ' || b > '~' || b == '"' || b == '\\' {
 					size += 5

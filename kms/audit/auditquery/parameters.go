@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/signet-kms/signet/audit/safeurl"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -78,6 +79,10 @@ func (p *parameters) traceID(name string) string {
 // correlationID rejects an ID that no record can contain, because an empty result would suggest that nobody sent it.
 func (p *parameters) correlationID(name string) string {
 	id := p.text(name)
+	if safeurl.RedactHMACs(id) != id {
+		return id // it was copied from a record, where HMACs may have made it longer than the limit
+	}
+
 	recorded := gate.ScrubCorrelationID(id)
 	p.require(len(id) <= gate.MaxCorrelationID,
 		"%s is longer than %d bytes, so it is recorded as %s", name, gate.MaxCorrelationID, recorded)

@@ -47,6 +47,7 @@ type reading struct {
 	*job
 	q     *question
 	self  string
+	jtis  []string           // the question's jti as records may spell it; empty if it has none
 	view  *replica.View      // includes a checkpoint from after the question, if there are trees
 	trees []*auditstate.Tree // those of this audit directory, oldest first
 
@@ -74,6 +75,14 @@ func (s *Service) run(ctx context.Context, q *question, j *job) error {
 		return errs.Sealed
 	}
 	r.trees = s.checkpoints.Local(r.view)
+	if q.JTI != "" {
+		hider := s.node.Audit.URLHider()
+		if !hider.HasKey() {
+			return errs.Sealed
+		}
+		r.jtis = slices.Compact([]string{q.JTI, hider.Hide("jti", q.JTI)})
+	}
+
 	read := r.verify
 	if q.Window == nil {
 		read = func(ctx context.Context) error { return r.search(ctx, record.Seq) }
@@ -97,7 +106,7 @@ func (s *Service) run(ctx context.Context, q *question, j *job) error {
 // search finds the token's records up to seq last by the index.
 func (r *reading) search(ctx context.Context, last uint64) error {
 	var terms []audit.Term
-	for _, value := range append([]string{r.q.JTI}, r.q.Hashes...) {
+	for _, value := range slices.Concat(r.jtis, r.q.Hashes) {
 		if value != "" {
 			terms = append(terms, audit.Term{Value: value})
 		}
@@ -121,7 +130,7 @@ func (r *reading) note(batch []audit.Entry) {
 		record := &batch[i].Record
 		own := audit.ItemHash{Input: record.Input, Output: record.Output, JTI: record.JTI, Code: record.Fields["reason"]}
 		for _, item := range append([]audit.ItemHash{own}, record.Hashes...) {
-			f, ok := r.q.eventOf(request, &item)
+			f, ok := r.q.eventOf(request, &item, r.jtis)
 			if !ok {
 				continue
 			}
@@ -139,9 +148,9 @@ func (r *reading) note(batch []audit.Entry) {
 }
 
 // eventOf describes what a request did with the token, if the item is about it.
-func (q *question) eventOf(r *audit.Record, item *audit.ItemHash) (f found, ok bool) {
+func (q *question) eventOf(r *audit.Record, item *audit.ItemHash, jtis []string) (f found, ok bool) {
 	same := slices.Contains(q.Hashes, item.Input) || slices.Contains(q.Hashes, item.Output)
-	if !same && (q.JTI == "" || item.JTI != q.JTI || r.Issuer != q.Issuer) {
+	if !same && (!slices.Contains(jtis, item.JTI) || r.Issuer != q.Issuer) {
 		return f, false
 	}
 	if f.Kind, f.Reason = kindOf(r, item); f.Kind == "" {
