@@ -24,7 +24,8 @@ const (
 )
 
 // matchRules is raised when a filter changes its meaning. See differsWithoutRules and differsUnderRules1.
-const matchRules = 2
+// From 3 on, a URL matches its HMACs.
+const matchRules = 3
 
 // maxRecorded is the number of follow questions that a node remembers. A forgotten one is recorded
 // again.

@@ -181,6 +181,10 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 		}
 		texts = p.addForgeries(texts)
 		f.doubts = append(f.doubts, p.answer.Progress.Doubts...)
+		if p.answer.Rules < 3 && f.filter.HasHiddenURL() {
+			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, which may miss records when you search "+
+				"for a URL with a user name, password, or query; finish the upgrade", p.id))
+		}
 		if p.answer.Rules < 1 && f.differsWithoutRules(p.answer) {
 			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by caller, kind, outcome and key version "+
 				"miss or miscount some records; finish the upgrade", p.id))
@@ -201,6 +205,9 @@ func (f *fanout) explain(doubt string) string {
 			"with its name; search by key and version", roundedUp(f.filter.KIDSince.UnixNano()))
 	case search.DoubtKID:
 		return "some requests, such as batches, record no kid and may have used the key version with this kid; search by key and version"
+	case search.DoubtURL:
+		return "some records, such as those of release 0.8.0 or a sealed node, may have this URL but don't show its " +
+			"user name, password, or query; to list them, search with [redacted] in place of those parts"
 	case search.DoubtRewrap:
 		return "rewraps may have decrypted with this version, but do not record it; " +
 			"search by key and the operation transit/rewrap, or exclude that operation"

@@ -90,10 +90,9 @@ func (f *fanout) explainFilters() {
 		warn("the who filter finds the logins of a role, but not the requests of its tokens; " +
 			"to find both, use the role filter (--role)")
 	}
-	for _, value := range append([]string{filter.Who, filter.JTI, filter.CorrelationID}, filter.Texts...) {
-		if recorded := safeurl.Redact(value); recorded != value {
-			warn("records hide the user name, password, and query of a URL, so search for %s instead", quote(recorded))
-		}
+	if slices.ContainsFunc(filter.Texts, func(text string) bool { return safeurl.Redact(text) != text }) {
+		warn("records hide the user name, password, and query of a URL, so the text filter matches them only whole, " +
+			"and not in an object's settings; to find more, search for the host and path")
 	}
 	for _, x := range append([]search.Filter{*filter}, filter.Exclude...) {
 		if instead := pathAsOperation(c, x.Operation); instead != "" {
