@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,24 +96,48 @@ func isBodyRejection(code string) bool {
 	return code == string(wire.UnknownField) || code == string(wire.InvalidJSON)
 }
 
-func TestNoRouteIgnoresADevice(t *testing.T) {
+func TestNoRouteThatCreatesAKeyIgnoresADevice(t *testing.T) {
 	t.Parallel()
 	root := resttest.Start(t)
-	for _, method := range []string{"jwt", "oidc", "kubernetes", "cert"} {
-		root.Post("sys/auth/"+method, fields{"type": method}).WantOK()
+	creating := []string{
+		"transit/keys/create", "transit/keys/rotate", "transit/keys/import", "transit/keys/import-version",
+		"transit/restore", "jwt/issuers/write", "jwt/rotate", "jwt/compromise",
 	}
 
 	for _, r := range resttest.APIRoutes() {
-		if r.Auth != rest.ByToken || !strings.Contains(r.Methods, "POST") {
+		resttest.WantEqual(t, "CreatesKey of "+r.Path, r.CreatesKey, slices.Contains(creating, r.Operation))
+		if !r.CreatesKey {
 			continue
 		}
 
 		path := resttest.SamplePath(r.Path)
 		wantSafeguarded(root.Post(path+"?device=hsm", nil), "device")
-		if r.Vault && !r.Streams && r.Path != wrapPath {
+		if r.Vault {
 			wantSafeguarded(root.Post(path, `{"device-key":"signet-1"}`), "device")
 		}
 	}
+}
+
+func TestEncryptRejectsADeviceOnlyIfItWouldCreateTheKey(t *testing.T) {
+	t.Parallel()
+	root := resttest.Start(t).RecordAudit()
+	root.Post("transit/keys/old", nil).WantOK()
+	root.Post("transit/encrypt/new", `{"plaintext":"aGk=","device":"hsm"}`).WantMessage("key not found")
+	root.Post("transit/config/keys", fields{"disable_upsert": false}).WantOK()
+
+	for _, c := range []struct{ query, body string }{
+		{"", `{"plaintext":"aGk=","device":"hsm"}`},
+		{"", `{"batch_input":[{"plaintext":"aGk=","device":"hsm"}]}`},
+		{"?device=hsm", `{"plaintext":"aGk="}`},
+	} {
+		root.Post("transit/encrypt/old"+c.query, c.body).WantOK().WantWarning("device")
+
+		resp := root.Post("transit/encrypt/new"+c.query, c.body)
+		wantSafeguarded(resp, "device")
+		resp.WantNoWrite()
+	}
+
+	root.Post("transit/encrypt/new", `{"plaintext":"aGk="}`).WantOK()
 }
 
 func TestSafeguardsInEveryPosition(t *testing.T) {
@@ -143,7 +168,6 @@ func TestSafeguardsInEveryPosition(t *testing.T) {
 		{"transit/keys/new", "{" + adoption + "}", "device", "import_version"},
 		{"transit/keys/new", `{"import":{` + adoption + "}}", "device", "import_version"},
 		{"transit/keys/k/rotate", "{" + adoption + "}", "device", "import_version"},
-		{"transit/keys/k/config", `{"name":"k","device":"hsm"}`, "device", "import_version"},
 		{"jwt/issuers/acme", `{"name":"acme","device":"hsm"}`, "device", "inside 'import'"},
 		{"jwt/issuers/new", `{"name":"new","issuer":"https://a.example","device":"hsm"}`, "device", "inside 'import'"},
 	} {
@@ -203,6 +227,10 @@ func TestRequestsThatAskForNoSafeguardStillWork(t *testing.T) {
 		{"transit/keys/k/rotate", `{"metadata":` + ownData + "}", "[metadata]"},
 		{"transit/keys/k/config", `{"tags":` + ownData + "}", ""},
 		{"transit/keys/k/config", `{"name":"k","device":""}`, "read-only"},
+		{"transit/keys/k/config", `{"name":"k","device":"hsm"}`, "device"},
+		{"transit/hmac/k", `{"batch_input":[{"input":"aGk=","device":"sensor-7"}]}`, "device"},
+		{"transit/random?device=sensor-7", "", "[device]"},
+		{"auth/token/create", `{"policies":["web"],"ttl":60,"device":"phone"}`, "[device]"},
 		{"auth/token/create", `{"policies":["web"],"ttl":60,"other":1,"meta":` + ownData + "}", "[other]"},
 		{"sys/rotate", `{"dry_run":false}`, "ignored the body"},
 	} {

@@ -1,19 +1,6 @@
 package transit
 
-import (
-	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/keystate"
-)
-
-// DeviceOf returns the device that a read of the key would name, or "".
-func DeviceOf(c *node.Call, ref KeyRef) string {
-	k, err := findUsableKey(c, ref, errs.KeyNotFound)
-	if err != nil {
-		return ""
-	}
-	return DeviceName(k, c.View.VersionOf(k, k.SignerNumber()), c.View.VersionOf(k, k.Latest))
-}
+import "github.com/signet-kms/signet/kms/state/keystate"
 
 // DeviceName returns the device that k is in or is moving to, or "" for a software key. signer and latest are k's
 // signing and newest versions, and may be nil.

@@ -20,6 +20,9 @@ import (
 type UpsertOptions struct {
 	Type       string // an AEAD or RSA type; "" means aes256-gcm96
 	Convergent bool
+
+	// Veto, if it is not nil, is the error to return instead of creating the key.
+	Veto error
 }
 
 // WarnOfUnused warns of the options that do not describe the key with which the call has encrypted.
@@ -129,7 +132,7 @@ func (s *Service) createToEncrypt(ctx context.Context, c *node.Call, ref KeyRef,
 	_, err = s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		a.Note("upsert", "true")
-		if err := cmp.Or(checkUpsertAllowed(c, ref), checkBatch(items, batch)); err != nil {
+		if err := cmp.Or(checkUpsertAllowed(c, ref), opts.Veto, checkBatch(items, batch)); err != nil {
 			return nil, err
 		}
 		k, err := keyToEncrypt(ref.Name, c.View.FirstVersion(mount, ref.Name), opts, items)

@@ -26,6 +26,7 @@ func IssuerRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/read",
 			Summary: "Describe an issuer and the versions of its key.", Handler: rest.ReadNamed(k.JWT.ReadIssuer)},
 		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}", Operation: "jwt/issuers/write", Timeout: rest.LongTimeout,
+			CreatesKey:  true,
 			ResetValues: map[string]any{"lead_time": wire.DurationOf(jwt.DefaultLead)},
 			Summary:     "Create an issuer and its key, or change its settings.",
 			Handler:     rest.WriteBack[wire.IssuerData](writeIssuer)},
@@ -54,6 +55,7 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 				"Destroying needs sudo.",
 			Handler: rest.WriteNamed(k.JWT.SetIssuerState)},
 		{Methods: "POST PUT", Path: "jwt/rotate/{issuer}", Operation: "jwt/rotate", Timeout: rest.LongTimeout,
+			CreatesKey: true,
 			Summary: "Publish the next version of an issuer's key. It starts signing after its lead time, and may have " +
 				"another algorithm.",
 			Handler: rest.WriteNamed(k.JWT.RotateIssuer)},
@@ -71,8 +73,9 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Set the kid, iss or certificate that an outbound issuer's partner has on record for a version.",
 			Handler: rest.Handle(writeIssuerVersion)},
 		{Methods: "POST PUT", Path: "jwt/compromise/{issuer}", Operation: "jwt/compromise", Timeout: rest.LongTimeout,
-			Summary: "Mark a key version as compromised, immediately and permanently, or preview the effect. Needs sudo.",
-			Handler: rest.WriteNamed(k.JWT.CompromiseVersion)},
+			CreatesKey: true,
+			Summary:    "Mark a key version as compromised, immediately and permanently, or preview the effect. Needs sudo.",
+			Handler:    rest.WriteNamed(k.JWT.CompromiseVersion)},
 	}
 }
 

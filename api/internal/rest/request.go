@@ -40,6 +40,7 @@ type Request struct {
 	parameters    query             // nil until Request.query is called
 	keptBody      *body             // the body, if it is kept for a retry
 	unusedBody    []byte            // see readUnusedBody
+	ignoredDevice bool              // see CheckIgnoredDevice
 	queryReported bool              // the client has been told of parameters without effect, or needn't be
 	extended      bool              // extendDeadlines was called
 	bodyRead      bool              // the body was read to the end

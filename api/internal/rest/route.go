@@ -39,6 +39,8 @@ type Route struct {
 	// NodeLocal is true if the route acts on the node that receives the request, so that a retry or the next step must
 	// reach the same node. For example, shares that are spread over two nodes unseal neither.
 	NodeLocal bool
+	// CreatesKey is true if the route can create a key or a key version. It then rejects a device that it would ignore.
+	CreatesKey bool
 	// Streams is true if the handler reads or writes a body of unlimited size by itself.
 	Streams bool
 	// Wrapping says whether the response can be wrapped. The default is [CanWrap] for a JSON handler that authenticates

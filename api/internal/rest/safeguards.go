@@ -83,8 +83,8 @@ func (rq *Request) enforces(s safeguard) bool {
 	switch {
 	case rq.Route.Auth.EndUserResponse: // a gateway passes on a request that was meant for another server
 		return false
-	case s == deviceSafeguard: // only these requests can create a key; a login may well name the user's device
-		return rq.isPostOrPut() && rq.Route.Auth == ByToken
+	case s == deviceSafeguard: // any other request may well name a sensor, or the user's phone
+		return rq.Route.CreatesKey
 	}
 
 	// Even without a write to the state, such a request can issue a signature or start a ceremony.
@@ -94,18 +94,33 @@ func (rq *Request) enforces(s safeguard) bool {
 
 // rejectIgnored returns an error if the request enforces one of the safeguards, which it asked for in the wrong place.
 func (rq *Request) rejectIgnored(ignored ...safeguard) error {
-	for _, s := range []safeguard{dryRunSafeguard, deviceSafeguard} {
-		if !slices.Contains(ignored, s) || !rq.enforces(s) {
-			continue
-		}
+	if slices.Contains(ignored, deviceSafeguard) {
+		rq.ignoredDevice = true
+	}
 
-		message := "nothing was done, because this request asks for a dry run in a way that has no effect; "
-		if s == deviceSafeguard {
-			message = "nothing was done, because this request names a device in a way that has no effect; "
+	for _, s := range []safeguard{dryRunSafeguard, deviceSafeguard} {
+		if slices.Contains(ignored, s) && rq.enforces(s) {
+			return rq.Route.ignoredError(s)
 		}
-		return errs.InField(string(s), errs.New(http.StatusBadRequest, wire.BadRequest, message+rq.Route.advice(s)))
 	}
 	return nil
+}
+
+// CheckIgnoredDevice returns an error if the request named a device without effect. It is for a route that only
+// sometimes creates a key, and so doesn't declare CreatesKey.
+func (rq *Request) CheckIgnoredDevice() error {
+	if !rq.ignoredDevice {
+		return nil
+	}
+	return rq.Route.ignoredError(deviceSafeguard)
+}
+
+func (r *Route) ignoredError(s safeguard) error {
+	message := "nothing was done, because this request asks for a dry run in a way that has no effect; "
+	if s == deviceSafeguard {
+		message = "nothing was done, because this request names a device in a way that has no effect; "
+	}
+	return errs.InField(string(s), errs.New(http.StatusBadRequest, wire.BadRequest, message+r.advice(s)))
 }
 
 // advice tells the client where the route takes the safeguard.

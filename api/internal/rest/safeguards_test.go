@@ -9,7 +9,7 @@ import (
 
 func TestReadOnlyDeviceMustBeTheCurrentOne(t *testing.T) {
 	t.Parallel()
-	rq := &Request{HTTP: &http.Request{Method: http.MethodPost}, Route: &Route{Auth: ByToken}}
+	rq := &Request{HTTP: &http.Request{Method: http.MethodPost}, Route: &Route{Auth: ByToken, CreatesKey: true}}
 
 	for _, c := range []struct {
 		named, current string

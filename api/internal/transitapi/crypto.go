@@ -137,6 +137,8 @@ func encryptOrUpsert(rq *rest.Request, upsert transit.UpsertOptions, items []tra
 	if !transit.KeyMissing(rq.Call, ref) {
 		return rq.Server.KMS.Transit.Encrypt(rq.Call, ref, items, batch)
 	}
+
+	upsert.Veto = rq.CheckIgnoredDevice()
 	rq.ClearReadDeadline()
 	ctx, cancel := context.WithTimeout(rq.HTTP.Context(), rest.LongTimeout)
 	defer cancel()

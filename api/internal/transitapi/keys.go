@@ -75,11 +75,6 @@ func splitReadOnly(text []byte) ([]byte, readback.ReadOnly, error) {
 
 // configKey changes a key's settings. A read-only field gets a warning only if the key has another value.
 func configKey(rq *rest.Request, in *wire.KeyConfigRequest, readOnly readback.ReadOnly) (transit.KeyInfo, error) {
-	currentDevice := func() string { return transit.DeviceOf(rq.Call, keyRef(rq)) }
-	if err := rq.CheckReadOnlyDevice(readOnly, currentDevice); err != nil {
-		return transit.KeyInfo{}, err
-	}
-
 	key, err := rq.Server.KMS.Transit.ConfigKey(rq.Context(), rq.Call, keyRef(rq), *in)
 	if err != nil {
 		return key, err
