@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -15,8 +14,8 @@ import (
 
 // LoginSettings describe a login that needs no person.
 type LoginSettings struct {
-	// Method is "approle", "jwt", "kubernetes", or "cert". The default is "approle" if RoleIDFile is set, and "jwt" if
-	// JWT or JWTFile is set. The fields of other methods are ignored.
+	// Method is "approle", "jwt", "kubernetes", or "cert". The default is "jwt" if JWT or JWTFile is set, and
+	// otherwise "approle" if RoleIDFile is set. The fields of other methods are ignored.
 	Method  string
 	Mount   string // path below auth/; the default is the method's name
 	Role    string // not used by approle, where the role ID identifies the role
@@ -68,12 +67,14 @@ func (c *Client) Login(ctx context.Context, l LoginSettings) (*wire.Auth, error)
 			return nil, err
 		}
 		return c.loginWithIDs(ctx, l.Mount, ids)
-	case l.Method == "" && l.hasIDFile():
-		return nil, errors.New("both a JWT and AppRole files are configured; " +
-			"set SIGNET_AUTH_METHOD to jwt or approle to choose one")
 	case l.Method == "cert":
 		return c.CertAuth(l.Mount).Login(ctx, l.Role)
 	case l.Method == "kubernetes", l.Method == "jwt", l.Method == "" && l.hasJWT():
+		if l.Method == "" && l.hasIDFile() {
+			c.warnAll([]string{"both a JWT and AppRole files are configured, so the login uses the JWT; " +
+				"set SIGNET_AUTH_METHOD to jwt, or to approle to use SIGNET_ROLE_ID_FILE instead"})
+		}
+
 		jwt, err := l.readJWT(ctx)
 		if err != nil {
 			return nil, err

@@ -166,12 +166,34 @@ func TestIncompleteLoginSettings(t *testing.T) {
 		"client certificate":  {"SIGNET_AUTH_METHOD=cert"},
 		"needs a role ID":     {"SIGNET_AUTH_METHOD=approle", "SIGNET_ROLE=web"},
 		"SIGNET_ROLE_ID_FILE": {"SIGNET_SECRET_ID_FILE=" + file},
-		"jwt or approle":      {"SIGNET_ROLE_ID_FILE=" + file, "SIGNET_JWT_FILE=" + file},
 	} {
 		setEnvironment(t, settings...)
 		c, _ := connect(t, FromEnvironment(), server)
 		if err := doRead(c); err == nil || !strings.Contains(err.Error(), want) || len(server.requests()) != 0 {
 			t.Errorf("%v: want %q: %v", settings, want, err)
+		}
+	}
+}
+
+func TestJWTWinsOverAppRoleFiles(t *testing.T) {
+	for method, wantWarnings := range map[string]int{"": 1, "jwt": 0} {
+		setEnvironment(t, "SIGNET_ROLE=web", "SIGNET_JWT="+someJWT(""), "SIGNET_ROLE_ID_FILE=missing",
+			"SIGNET_AUTH_METHOD="+method)
+		server := serve(t, batchAuth("login"))
+
+		var warnings []string
+		cfg := FromEnvironment()
+		cfg.Warn = func(warning string) { warnings = append(warnings, warning) }
+		c, _ := connect(t, cfg, server)
+
+		if _, err := c.CurrentToken(t.Context()); err != nil {
+			t.Fatalf("login with the method %q: %v", method, err)
+		}
+		if uri := server.requests()[0].uri; uri != "/v1/auth/jwt/login" {
+			t.Errorf("with the method %q, the login went to %s", method, uri)
+		}
+		if len(warnings) != wantWarnings {
+			t.Errorf("with the method %q, the warnings are %q, want %d", method, warnings, wantWarnings)
 		}
 	}
 }

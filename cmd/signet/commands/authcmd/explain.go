@@ -68,7 +68,7 @@ aren't checked. Requires update on auth/MOUNT/explain, and read on the role.`,
 			}
 			typ = cmp.Or(typ, "jwt")
 		}
-		if env.Method == "" || env.Method == typ { // otherwise it describes another login
+		if appliesTo(env, typ) {
 			*role, *mount = cmp.Or(*role, env.Role), cmp.Or(*mount, env.Mount)
 		}
 		cli.SetIfChanged(*role != "", &req.Role, wire.StringOf(*role))

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -83,7 +84,7 @@ func (l *loginFlags) resolve(cmd *cobra.Command, args []string) error {
 		}
 		l.JWTFile = "-"
 	}
-	if env := client.LoginFromEnvironment(); env.Method == "" || env.Method == l.Method { // otherwise it describes another login
+	if env := client.LoginFromEnvironment(); appliesTo(env, l.Method) {
 		l.Role, l.Mount = cmp.Or(l.Role, env.Role), cmp.Or(l.Mount, env.Mount)
 		if l.JWTFile == "" && slices.Contains(takes, "jwt-file") {
 			l.JWTFile, l.JWT = env.JWTFile, env.JWT
@@ -93,6 +94,13 @@ func (l *loginFlags) resolve(cmd *cobra.Command, args []string) error {
 		return l.resolveAppRole(cmd)
 	}
 	return nil
+}
+
+// appliesTo reports whether the environment's role and mount are meant for a login with the method.
+func appliesTo(env client.LoginSettings, method string) bool {
+	// AppRole files can select env.Method by themselves, but AppRole has no use for SIGNET_ROLE.
+	roleOfAnyMethod := env.Role != "" && savedtext.Getenv("SIGNET_AUTH_METHOD") == ""
+	return env.Method == "" || env.Method == method || roleOfAnyMethod
 }
 
 // resolveAppRole takes the files that the flags leave out from the environment.
