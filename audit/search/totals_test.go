@@ -445,8 +445,7 @@ func TestWorkOnABlockThatDoesNotFitIsMeasured(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, c := signedLog(t), new(Counts)
-		w, err := newWalk(l.Log, &c.Progress, 0, 0, false)
-		must(t, err)
+		w := newWalk(l.Log, &c.Progress, 0, 0, false)
 		g := newGrouper(c, []string{"key"}, 0, 1, maxGroupBytes)
 		column := g.columns[0]
 		g.columns[0] = func(r *audit.Record, e *event) string {
@@ -473,8 +472,7 @@ func TestTotalsPairAWriteAcrossBlocks(t *testing.T) {
 		}
 		l.update()
 		l.expectComplete()
-		w, err := newWalk(l.Log, &c.Progress, 0, 0, false)
-		must(t, err)
+		w := newWalk(l.Log, &c.Progress, 0, 0, false)
 		g := newGrouper(c, nil, time.Hour, MaxGroups, maxGroupBytes)
 		n := &counting{walk: w, matcher: newMatcher(Filter{}), grouper: g, open: intents{}}
 		must(t, n.addAll(t.Context(), &CountQuery{Totals: l.totals}))
