@@ -3,8 +3,8 @@ package checkpoint
 import (
 	"context"
 	"crypto/hmac"
+	"encoding/binary"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
 
@@ -126,7 +127,7 @@ func (s *Service) startingPart(current *auditstate.Tree, parts []part) int {
 	if authentic && recent {
 		return max(position, 0) // a part that is gone has been pruned
 	}
-	return rand.IntN(len(parts))
+	return int(binary.BigEndian.Uint64(random.Bytes(8)) % uint64(len(parts)))
 }
 
 func (s *Service) saveProgress(current *auditstate.Tree, p part) {
