@@ -36,7 +36,7 @@ var (
 // Reasons for the log to be unavailable. They appear in sys/health, which is public, so they must
 // not contain paths.
 var (
-	errFull      = errors.New("no space left for the audit log; free space to resume")
+	errFull      = errors.New("no space left for the audit log; free space to resume, for example by lowering keep_size and sending SIGHUP")
 	errDirectory = errors.New("the audit directory was removed, renamed or replaced; put it back or restart the node")
 	errSize      = errors.New("the audit log file was truncated or extended by another program; restart the node to check it")
 )

@@ -17,10 +17,20 @@ func (l *Log) Retention() Retention { return *l.archive.retention.Load() }
 
 // SetRetention replaces the rules, and has them applied within a second.
 func (l *Log) SetRetention(r Retention) {
-	if old := l.archive.retention.Swap(&r); *old != r {
-		l.logger.Info("changed the retention of the audit log", "keep_size_bytes", r.KeepSize, "keep_for", r.KeepFor)
-		l.Prune()
+	if old := l.archive.retention.Swap(&r); *old == r {
+		return
 	}
+
+	l.logger.Info("changed the retention of the audit log",
+		"keep_size_bytes", orUnlimited(r.KeepSize), "keep_for", orUnlimited(r.KeepFor))
+	l.Prune()
+}
+
+func orUnlimited[T ~int64](limit T) any {
+	if limit == 0 {
+		return "unlimited"
+	}
+	return limit
 }
 
 // Rules of an "audit/prune" record.

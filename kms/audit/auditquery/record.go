@@ -45,7 +45,9 @@ func (r *record) caller() string {
 	}
 
 	name := cmp.Or(r.Application, wire.AuditCaller(r.DisplayName, r.Fields[wire.AuditCallerRole]), r.Accessor)
-	if name == "" && r.Remote != "" { // a change without a caller would pass for the node's own
+	unnamed := name == "" && r.Remote != "" // this would pass for the node's own change
+	byShareHolders := name == "no token" && r.Accessor == ""
+	if unnamed || byShareHolders {
 		return "anonymous"
 	}
 	return name
