@@ -248,7 +248,8 @@ func (m *matcher) matchesKey(r *audit.Record, e *event) bool {
 		if is(m.KeyVersion, e.version) && (m.kid.is("kid", kidOf(r, e)) || r.KID == "" && m.matchesWithoutKID(r, e, e.version)) {
 			return true
 		}
-		if r.Operation == operationRewrap && e.version != 0 {
+		// A rejected rewrap has only the version that it asked for.
+		if r.Operation == operationRewrap && e.version != 0 && e.outcome != audit.OutcomeRefused {
 			return m.matchesDecryption(r, e)
 		}
 	}
