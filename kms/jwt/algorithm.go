@@ -67,6 +67,7 @@ func (s *Service) nextVersion(ctx context.Context, c *node.Call, a *gate.Admissi
 	if err != nil {
 		return nil, 0, err
 	}
+	transit.WarnOfLaterBackup(c, i.key, v)
 
 	if spec.alg != jose.Alg(i.Alg) || v.Type != i.key.Type {
 		v.Alg = string(spec.alg)

@@ -70,6 +70,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 // old one keeps signing. If the old one is compromised, waiting would only prolong the outage.
 func rotation(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) *keystate.RotateKey {
 	warnOfOpenPGP(c, k)
+	WarnOfLaterBackup(c, k, v)
 	return &keystate.RotateKey{Version: *v, NoLead: k.Lead > 0 && c.View.DefaultCompromised(k)}
 }
 
@@ -131,7 +132,16 @@ func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *keystate
 		return
 	}
 
-	if rotated := c.View.Key(k.Mount, k.Name); rotated != nil && hasLargeJWKS(c, rotated) {
+	rotated := c.View.Key(k.Mount, k.Name)
+	if rotated == nil {
+		return
+	}
+
+	if rotated.Latest > k.Latest && unrotatedSinceRecovery(v.State, k) {
+		s.log.Warn("key rotated after disaster recovery", "mount", mount, "key", k.Name,
+			"advice", laterBackupWarning(k))
+	}
+	if hasLargeJWKS(c, rotated) {
 		s.log.Warn("key has many published versions", "mount", mount, "key", k.Name,
 			"advice", "if the key signs JWTs, shrink its JWKS: "+shrinkAdvice(c, k))
 	}

@@ -195,7 +195,8 @@ func changeRows(c *snapshot.Changes) []cli.Row {
 	add(c.Kept, "suspended", "key version", " (already suspended before the restore)",
 		"versions that were suspended before", "")
 	add(c.Cancelled, "erased", "pending key version", "", "versions that were pending", "")
-	add(c.Marked, "spent", "key version", "; to encrypt again, enable and then rotate each encryption key",
+	add(c.Marked, "spent", "key version",
+		"; to encrypt again, restore any later backup, then enable and rotate each encryption key",
 		"versions that decrypt, when enabled, and encrypt no more: how often they did is not known; rotate their keys",
 		"")
 
