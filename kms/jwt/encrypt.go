@@ -92,6 +92,7 @@ func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *IssuerView, t
 	}
 	var err error
 	if e.version, err = transit.ProducingVersion(c, k, 0, "encryption"); err != nil {
+		a.Note("encrypted_version", fmt.Sprint(k.SignerNumber()))
 		return nil, err
 	}
 	if err := transit.CheckInSoftware(e.version, "encrypting tokens"); err != nil {

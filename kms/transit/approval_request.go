@@ -89,7 +89,7 @@ func requestCommand(
 	case req.NextKID.Value != "":
 		ask.NextKID, err = parseNextKID(c, k, req.NextKID.Value)
 	default:
-		err = askToSign(c, k, rule, req, &ask)
+		err = askToSign(c, a, k, rule, req, &ask)
 	}
 	if err != nil {
 		return nil, err
@@ -191,13 +191,14 @@ func hidesDigest(line, digest string) bool {
 
 // askToSign copies the key version and the digests, or their number, from req to ask.
 func askToSign(
-	c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.ApprovalRequest, ask *approval.Ask,
+	c *node.Call, a *gate.Admission, k *keystate.Key, rule *approval.KeyRule,
+	req *wire.ApprovalRequest, ask *approval.Ask,
 ) error {
 	if err := checkPinnedRequester(c.View.State, rule, &ask.Requester); err != nil {
 		return err
 	}
 
-	v, err := ProducingVersion(c, k, req.KeyVersion.Value, "signing")
+	v, err := signingVersion(c, a, k, req.KeyVersion.Value)
 	switch most := min(rule.MaxSignatures, maxDigests); {
 	case err != nil:
 		return err

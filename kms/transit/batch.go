@@ -47,7 +47,7 @@ type Result struct {
 	KID     string // the kid in the header of Token
 	Valid   bool   // whether Verify accepted the signature or HMAC
 	Version uint32
-	Err     error // the item's error; if set, the other fields are zero
+	Err     error // the item's error; if set, Version is the one that it asked for, and the other fields are zero
 
 	from *keystate.KeyVersion // the version with which Rewrap decrypted
 }
@@ -55,9 +55,13 @@ type Result struct {
 // MaxBatch is the maximum number of items in a batch.
 const MaxBatch = 1000
 
-// onlyVersion returns the key version of all successful results, or 0 if they have none or several.
-func onlyVersion(results []Result) (only uint32) {
+// onlyVersion returns the key version of all successful results, or 0 if they have none or several. If withRejected is
+// set, the versions that failed items asked for count too.
+func onlyVersion(results []Result, withRejected bool) (only uint32) {
 	for i := range results {
+		if results[i].Err != nil && !withRejected {
+			continue
+		}
 		if v := results[i].Version; only == 0 {
 			only = v
 		} else if v != 0 && v != only {
@@ -100,7 +104,7 @@ func runBatch(
 			if translate.Outcome(err) != audit.OutcomeRefused {
 				return err // the server failed, not this item, so the whole batch fails
 			}
-			result = Result{Err: err}
+			result = Result{Err: err, Version: result.Version}
 			c.NoteItemError(err)
 		}
 		results[i] = result

@@ -59,7 +59,7 @@ func (s *Service) signCSR(c *node.Call, a *gate.Admission, ref KeyRef, req *wire
 	if err != nil {
 		return nil, err
 	}
-	v, err := ProducingVersion(c, k, req.Version.Value, "signing")
+	v, err := signingVersion(c, a, k, req.Version.Value)
 	if err != nil {
 		return nil, err
 	}

@@ -39,18 +39,11 @@ func formatResult(version uint32, raw []byte, jws bool) string {
 //
 // Surrounding whitespace is ignored, because the text is often read from a file.
 func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw []byte, err error) {
-	rest, ok := strings.CutPrefix(strings.Trim(text, " \t\r\n"), resultPrefix)
-	if !ok {
-		return 0, nil, errs.Errorf(kind, "%s: no prefix; %s", kind.Error(), explainPrefix(text))
+	version, encoded, err := cutVersion(text, kind)
+	if err != nil {
+		return 0, nil, err
 	}
-	number, encoded, ok := strings.Cut(rest, ":")
-	if !ok || strings.Contains(encoded, ":") {
-		return 0, nil, errs.Errorf(kind, "%s: wrong number of fields; send one whole value, with one prefix, as in vault:v1:BASE64", kind.Error())
-	}
-	n, err := strconv.ParseUint(number, 10, 32)
-	if err != nil || n == 0 || number[0] == '0' || number[0] == '+' {
-		return 0, nil, errs.Errorf(kind, "%s: version number could not be decoded; versions count from 1, as in vault:v1:BASE64", kind.Error())
-	}
+
 	enc := base64.StdEncoding.Strict()
 	if jws {
 		enc = base64.RawURLEncoding.Strict()
@@ -59,7 +52,24 @@ func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw [
 	if raw, err = enc.DecodeString(encoded); err != nil || strings.ContainsAny(encoded, "\r\n") {
 		return 0, nil, errs.Errorf(kind, "%s: unable to decode as base64; %s", kind.Error(), explainEncoding(encoded, jws, kind))
 	}
-	return uint32(n), raw, nil
+	return version, raw, nil
+}
+
+// cutVersion is the first step of parseResult. It leaves the base64 as it is.
+func cutVersion(text string, kind *errs.Error) (version uint32, encoded string, err error) {
+	rest, ok := strings.CutPrefix(strings.Trim(text, " \t\r\n"), resultPrefix)
+	if !ok {
+		return 0, "", errs.Errorf(kind, "%s: no prefix; %s", kind.Error(), explainPrefix(text))
+	}
+	number, encoded, ok := strings.Cut(rest, ":")
+	if !ok || strings.Contains(encoded, ":") {
+		return 0, "", errs.Errorf(kind, "%s: wrong number of fields; send one whole value, with one prefix, as in vault:v1:BASE64", kind.Error())
+	}
+	n, err := strconv.ParseUint(number, 10, 32)
+	if err != nil || n == 0 || number[0] == '0' || number[0] == '+' {
+		return 0, "", errs.Errorf(kind, "%s: version number could not be decoded; versions count from 1, as in vault:v1:BASE64", kind.Error())
+	}
+	return uint32(n), encoded, nil
 }
 
 // explainPrefix says why text does not begin with resultPrefix. It quotes nothing: text may be a plaintext.

@@ -54,7 +54,7 @@ func (h *hmacSigner) process(r *keyRequest, it *Item) (Result, auditedValues, er
 	}
 	audited.input = input
 
-	v, err := it.producingVersion(r.call, r.key, "hmac")
+	v, err := it.producingVersion(r.call, r.key, purposeHMAC)
 	if err != nil {
 		return Result{}, audited, err
 	}

@@ -77,6 +77,9 @@ func (s *Service) run(c *node.Call, ref KeyRef, operation keyOperation, items []
 	err = s.node.Read(c, op, func(a *gate.Admission) error {
 		r.admission = a
 		if err := r.check(m.UUID, ref.Name); err != nil {
+			if r.key != nil && !batch {
+				a.Record.KeyVersion = r.rejectedVersion(&items[0], err)
+			}
 			return err
 		}
 		return r.perform()
@@ -124,12 +127,12 @@ func (r *keyRequest) perform() error {
 		err = r.runSingle()
 	}
 
-	v := r.call.View.VersionOf(r.key, onlyVersion(r.results))
-	if v != nil {
+	// Searches attribute the record's kid to every item that has a version, including the rejected ones.
+	if v := r.call.View.VersionOf(r.key, onlyVersion(r.results, true)); v != nil {
 		r.admission.Record.KID = v.KID // unlike the key's name and path, it survives a move of the mount
 	}
 	if r.batch && err == nil {
-		noteBatchDevice(r.admission, v)
+		noteBatchDevice(r.admission, r.call.View.VersionOf(r.key, onlyVersion(r.results, false)))
 	}
 	noteDecrypted(r.admission, r.results)
 	return err
@@ -151,6 +154,10 @@ func (r *keyRequest) runSingle() error {
 // processItem processes one item, and returns the HMACs for the audit log.
 func (r *keyRequest) processItem(it *Item) (Result, audit.ItemHash, error) {
 	result, audited, err := r.operation.process(r, it)
+	if err != nil {
+		result = Result{Version: r.rejectedVersion(it, err)}
+	}
+
 	hashes := audit.ItemHash{
 		Input:  r.hash(r.info.inputKind, audited.input),
 		Output: r.hash(r.info.outputKind, audited.output),

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -32,7 +33,7 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 			"requested version for %s is higher than the latest key version, which is %d", purpose, k.Latest)
 	case requested != 0 && requested < int64(oldest):
 		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption "+
-			"key version, which is %d; omit key_version", purpose, oldest)
+			"key version, which is %d; %s", purpose, oldest, belowMinimumAdvice(c, k, uint32(requested), purpose))
 	}
 
 	number := cmp.Or(uint32(requested), k.SignerNumber())
@@ -41,7 +42,7 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 		return nil, err
 	}
 	if !v.State.Produces() {
-		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
+		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v, purpose))
 	}
 
 	c.ProducesWith(v)
@@ -53,6 +54,15 @@ func (it *Item) producingVersion(c *node.Call, k *keystate.Key, purpose string) 
 	v, err := ProducingVersion(c, k, it.Version, purpose)
 	if it.Version != 0 {
 		err = errs.InField("key_version", err)
+	}
+	return v, err
+}
+
+// signingVersion is ProducingVersion for a request that has no items. It records the version of a rejected request.
+func signingVersion(c *node.Call, a *gate.Admission, k *keystate.Key, requested int64) (*keystate.KeyVersion, error) {
+	v, err := ProducingVersion(c, k, requested, "signing")
+	if err != nil {
+		a.Record.KeyVersion = recordableVersion(a, k, cmp.Or(requested, int64(k.SignerNumber())))
 	}
 	return v, err
 }
@@ -121,7 +131,7 @@ func amendableVersion(c *node.Call, k *keystate.Key, n int64, purpose string) (*
 	}
 	v, err := findVersion(c, k, uint32(n))
 	if err == nil && !v.Amendable() {
-		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
+		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v, purpose))
 	}
 	return v, err
 }

@@ -1,6 +1,7 @@
 package transit
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/clock"
@@ -35,6 +36,11 @@ func encryptionsSpentError(c *node.Call, v *keystate.KeyVersion) error {
 	}
 
 	advice := newVersionAdvice(c, k)
+	if unrotatedSinceRecovery(c.View.State, k) {
+		advice += ", but first restore any later backup that has newer versions of the key"
+	}
+	advice += "; clients that search by this key's HMACs must set key_version beforehand"
+
 	current := c.View.VersionOf(k, k.SignerNumber())
 	if current != nil && current.Number != v.Number && !current.Exhausted() {
 		advice = replacementAdvice(c, k)
@@ -65,16 +71,66 @@ func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) stri
 }
 
 // producingAdvice says how to sign or encrypt with k, given that its version v can't.
-func producingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
+func producingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, purpose string) string {
+	replacement := cmp.Or(reindexAdvice(c, k, purpose), replacementAdvice(c, k))
 	switch {
 	case v.State == keystate.Pending:
 		return pendingAdvice(c, k, v)
 	case v.Retired != 0 && (v.State == keystate.Retired || v.State == keystate.Suspended):
-		return "once retired, it can only verify and decrypt; " + replacementAdvice(c, k)
+		return "once retired, it can only verify and decrypt; " + replacement
 	case v.IsLost(), v.State == keystate.Suspended:
-		return acceptingAdvice(c, k, v) + "; otherwise, " + replacementAdvice(c, k)
+		return acceptingAdvice(c, k, v) + "; otherwise, " + replacement
 	}
-	return acceptingAdvice(c, k, v) + "; " + replacementAdvice(c, k)
+	return acceptingAdvice(c, k, v) + "; " + replacement
+}
+
+// belowMinimumAdvice is like producingAdvice, for a version that is below one of k's minimum versions.
+func belowMinimumAdvice(c *node.Call, k *keystate.Key, number uint32, purpose string) string {
+	reindex := reindexAdvice(c, k, purpose)
+	if reindex == "" {
+		return "omit key_version"
+	}
+
+	v := c.View.VersionOf(k, number)
+	if v == nil {
+		return fmt.Sprintf("version %d was permanently deleted; %s", number, reindex)
+	}
+	if !v.State.Produces() {
+		return fmt.Sprintf("version %d is also %s: %s", number, v.State, producingAdvice(c, k, v, purpose))
+	}
+
+	flags := ""
+	if number < k.MinDecryption {
+		flags += fmt.Sprintf(" --min-decryption-version %d", number)
+	}
+	if number < k.MinEncryption {
+		flags += fmt.Sprintf(" --min-encryption-version %d", number)
+	}
+	return fmt.Sprintf("allow version %d again with 'signet key config %s%s%s'; otherwise, %s",
+		number, k.Name, flags, mountFlag(c, k), reindex)
+}
+
+// purposeHMAC is the purpose of a version that computes an HMAC.
+const purposeHMAC = "hmac"
+
+// reindexAdvice takes the place of replacementAdvice if clients search their data for the operation's results. If they
+// simply switched to another version, their searches would silently miss. It returns "" for other operations.
+func reindexAdvice(c *node.Call, k *keystate.Key, purpose string) string {
+	var results string
+	switch {
+	case purpose == purposeHMAC:
+		results = "HMACs"
+	case k.Convergent:
+		results = "ciphertexts"
+	default:
+		return ""
+	}
+
+	const rebuild = "rebuild any search index before you switch to %s, because its %s won't match the stored ones"
+	if current := c.View.VersionOf(k, k.SignerNumber()); current != nil && current.State.Produces() {
+		return fmt.Sprintf(rebuild, fmt.Sprintf("version %d", current.Number), results)
+	}
+	return newVersionAdvice(c, k) + ", but " + fmt.Sprintf(rebuild, "that version", results)
 }
 
 // replacementAdvice says how to get another version of k that signs and encrypts.
