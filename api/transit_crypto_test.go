@@ -470,7 +470,7 @@ func TestTheStatusOfABatch(t *testing.T) {
 			resp := root.Post("transit/"+verb+"/k", `{"batch_input":[`+c.items+`]`+c.more+`}`)
 			resp.WantStatus(want)
 			resp.WantBodyContains(`"batch_results":[{`)
-			statusHidesFailure := verb == "rewrap" && c.more == ""
+			statusHidesFailure := want < 400 && strings.Contains(c.items, "{}")
 			wantWarning := statusHidesFailure || strings.Contains(c.more, "204")
 			resp.WantEqual("the presence of a warning", len(resp.Warnings()) > 0, wantWarning)
 		}

@@ -18,6 +18,8 @@ type Envelope[T any] struct {
 	// `no_such_token`, `already_revoked`, `replaced`, `redirect_uri_not_allowed`, and `no_verdict`, and later releases
 	// may add more. The field is absent if no warning has a code.
 	WarningSubcodes []Subcode `json:"warning_subcodes,omitempty"`
+	// A summary of the failed items, if the response is a batch with an error status. Otherwise, the field is absent.
+	Errors []string `json:"errors,omitempty"`
 }
 
 // Warnings are human-readable notes about a successful request. An empty list is encoded as null.
@@ -51,7 +53,7 @@ type Auth struct {
 }
 
 // ErrorBody is the body of a response with status 400 or above. The exception is a 400 caused by a
-// failed batch item, which carries an [Envelope] of batch results.
+// failed batch item, which carries an [Envelope] of batch results. It has errors, but no code.
 type ErrorBody struct {
 	// Errors are human-readable messages. The list is empty for a GET of a missing resource.
 	Errors []string `json:"errors"`

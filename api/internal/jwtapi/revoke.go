@@ -39,6 +39,8 @@ func revokeJWT(rq *rest.Request, in *wire.JWTRevokeRequest, empty emptyInBody) (
 	if !batch {
 		return revokedData(&results[0]), nil
 	}
+	rq.ReportFailedItems(len(results), func(i int) error { return results[i].Err })
+
 	out := &wire.JWTRevokeBatch{Results: make([]wire.JWTRevokeResult, len(results))}
 	for i := range results {
 		to := &out.Results[i]

@@ -222,6 +222,10 @@ type jwtBatch[T any] struct {
 	reference func(i int) string
 }
 
+func (a jwtBatch[T]) Len() int { return len(a.results) }
+
+func (a jwtBatch[T]) ErrorOf(i int) error { return a.failed(&a.results[i]) }
+
 func (a jwtBatch[T]) SizeHint() int { return 768 * len(a.results) }
 
 func (a jwtBatch[T]) AppendData(b []byte) []byte {
@@ -231,7 +235,7 @@ func (a jwtBatch[T]) AppendData(b []byte) []byte {
 			b = append(b, ',')
 		}
 		b = a.member(append(b, '{'), &a.results[i])
-		b = rest.AppendOutcome(b, a.failed(&a.results[i]), a.reference(i))
+		b = rest.AppendOutcome(b, a.ErrorOf(i), a.reference(i))
 	}
 	return append(b, `]}`...)
 }

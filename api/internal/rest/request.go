@@ -49,6 +49,7 @@ type Request struct {
 	// The response.
 	Status        int           // HTTP status on success; 0 means 200
 	Outcome       wire.Code     // error code for the metrics; empty on success
+	batchError    string        // see ReportFailedItems
 	early         errs.Warnings // the warnings of a request that has no call yet
 	credential    *Credential   // see NoteCredential
 	index, length [1]string     // storage for X-Signet-Index and Content-Length, to avoid allocations

@@ -47,7 +47,11 @@ func (rq *Request) Reply(out any) {
 		rq.WarnInHeader(rq.Warnings().Warned())
 		rq.Send(v.Status, v.Body)
 	case SelfEncoding:
-		rq.Send(status, AppendEnvelope(v, rq.Origin.RequestID, rq.Warnings().Warned()))
+		if batch, ok := v.(Batch); ok {
+			rq.ReportFailedItems(batch.Len(), batch.ErrorOf)
+		}
+		envelope := AppendEnvelope(v, rq.Origin.RequestID, rq.Warnings().Warned())
+		rq.Send(status, rq.withBatchError(envelope))
 	case interface{ bareValue() any }:
 		rq.WarnInHeader(rq.Warnings().Warned())
 		rq.WriteJSON(status, v.bareValue())

@@ -26,6 +26,10 @@ func newBatchResponse[T any](results []transit.Result, items []T, member func(b 
 	return &batchResponse{results, member, func(i int) string { return reference(&items[i]) }}
 }
 
+func (a *batchResponse) Len() int { return len(a.results) }
+
+func (a *batchResponse) ErrorOf(i int) error { return a.results[i].Err }
+
 func (a *batchResponse) AppendData(b []byte) []byte {
 	b = append(b, `{"batch_results":[`...)
 	for i := range a.results {

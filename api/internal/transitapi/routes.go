@@ -158,7 +158,8 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 // failable is like [rest.Batched], for an operation whose failed items can change the status; see setBatchStatus.
 func failable[Data, Result, Req any](do func(rq *rest.Request, in *Req) (any, error)) rest.Handler {
 	return rest.Batched[Data, Result](do).Or(rest.ResponseOf[wire.BatchData[Result]]().When("default",
-		"If items of a batch fail, the status is 400 (200 for a rewrap), or the `partial_failure_response_code`."))
+		"If items of a batch fail, the status is 400 (200 for a rewrap), or the `partial_failure_response_code`. "+
+			"With an error status, `errors` has a summary of the failures."))
 }
 
 // keyRef returns the key that the request's path names.

@@ -121,7 +121,7 @@ func TestEncryptAndDecrypt(t *testing.T) {
 	}
 	back[0]["ciphertext"] = "vault:v1:AAAA"
 	_, err = l.Write("transit/decrypt/box", object{"batch_input": back})
-	wantStatus(t, err, http.StatusBadRequest, "")
+	wantStatus(t, err, http.StatusBadRequest, "1 of 2 batch items failed")
 	partial := must[*secret](t)(l.Write("transit/decrypt/box", object{"batch_input": back, "partial_failure_response_code": 200}))
 	if results := resultsOf(t, partial, 2); results[0]["error"] == nil || results[1]["plaintext"] != b64("b") {
 		t.Errorf("a batch that failed in part: %v", results)

@@ -19,8 +19,8 @@ def same(got, want):
 def refused(error, function, *args, **kwargs):
     try:
         function(*args, **kwargs)
-    except error:
-        return
+    except error as raised:
+        return raised
     raise AssertionError(f"{function.__name__} did not raise {error.__name__}")
 
 
@@ -64,6 +64,11 @@ def encryption():
     items = [{"plaintext": order, "context": context} for context in (alice, bob)]
     results = transit.encrypt_data("convergent", "", batch_input=items, **shop)["data"]["batch_results"]
     same([result["ciphertext"] == new for result in results], [True, False])
+
+    items = [{"ciphertext": new, "context": context} for context in (alice, bob)]
+    text = str(refused(InvalidRequest, transit.decrypt_data, "convergent", "", batch_input=items, **shop))
+    assert "1 of 2 batch items failed" in text, text
+    assert order not in text, text
 
 
 def signatures():
