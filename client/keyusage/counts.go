@@ -44,7 +44,7 @@ type use struct {
 	possible   map[versionRange]bool   // from records that don't name one version
 }
 
-// Counts sums up the pages of a count of successful uses. The zero value is ready to use.
+// Counts sums up the pages of a count of uses. The zero value is ready to use.
 type Counts struct {
 	// FormerNodesUntil is set if the count lacks the logs of nodes that left the cluster during or after its period.
 	// Those nodes can't have used a key or a version that was created after this time.
@@ -55,10 +55,17 @@ type Counts struct {
 	NewNodes []string
 
 	uses map[string]*use // a key's name, with the path that its records have → its use
+
+	rejections *Counts // the requests that needed a disabled version, or nil
 }
 
-// Len returns the number of keys that have been seen.
-func (c *Counts) Len() int { return len(c.uses) }
+// Len returns the number of keys that have been seen. A key with both successes and rejections counts twice.
+func (c *Counts) Len() int {
+	if c.rejections == nil {
+		return len(c.uses)
+	}
+	return len(c.uses) + c.rejections.Len()
+}
 
 // Add adds groups whose values are those of [Columns].
 func (c *Counts) Add(groups []wire.AuditGroup) {
@@ -75,15 +82,20 @@ func (c *Counts) Add(groups []wire.AuditGroup) {
 			continue
 		}
 
-		if mount != "transit" && mount != "jwt" {
-			key = mount + "/" + key
-		}
-		u := c.of(key)
+		u := c.of(fullName(mount, key))
 		u.add(operation, group.AuditTally)
 		if len(group.Values) == len(values) {
 			u.addVersions(operation, values[4], values[5], group.AuditTally)
 		}
 	}
+}
+
+// fullName returns the name that a key has in the inventory.
+func fullName(mount, key string) string {
+	if mount == "transit" || mount == "jwt" {
+		return key
+	}
+	return mount + "/" + key
 }
 
 // Uses lists the keys that were used, with the most items first. Call [Counts.Apply] first to follow moved keys.

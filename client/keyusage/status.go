@@ -55,6 +55,7 @@ func (c *Counts) Apply(inventory *wire.AuditInventory, nodesLeftOut bool) {
 			inDoubt = append(inDoubt, key.Name)
 		}
 	}
+	c.applyRejections(inventory.Keys)
 
 	if len(inDoubt) > 0 {
 		inventory.Usage.Incomplete = true

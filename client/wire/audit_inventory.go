@@ -47,6 +47,10 @@ type AuditKeyVersion struct {
 	Created time.Time `json:"created"` // When the version was created.
 	Usage   KeyUsage  `json:"usage"`   // How the version was used.
 
+	// `decryption` if the version is below the key's `min_decryption_version`, so that it rejects every request, or
+	// `encryption` if it is only below `min_encryption_version`. Otherwise, the field is absent.
+	BelowMinimum string `json:"below_minimum,omitzero"`
+
 	// When the version was imported, restored from a key backup, or adopted. It is absent if Signet generated it.
 	Imported time.Time `json:"imported,omitzero"`
 
@@ -54,14 +58,22 @@ type AuditKeyVersion struct {
 	DeviceKey string `json:"device_key,omitzero"` // The label of the key in the device.
 }
 
-// KeyUsage says whether a key or a key version handled successful requests in a period.
+// KeyUsage says whether clients needed a key or a key version in a period. Its own tally counts successful requests.
+// Stored data and backups may need a version even if no request did.
 type KeyUsage struct {
-	// `used`, `unused` (not in the period), `never_used` (not since its creation), or `unknown` (no use was found,
-	// but records may be missing, or the key was imported during the period).
+	// `used` (it has successful or `rejected` requests), `unused` (not in the period), `never_used` (not since its
+	// creation), or `unknown` (no use was found, but records may be missing, or the key was imported during the
+	// period).
 	Status string `json:"status"`
 	// Why records may be missing. If a used key has a reason, it may have been used later or more often than shown.
 	Reason string `json:"reason,omitzero"`
 	AuditTally
+
+	// The requests that were rejected because of their version's state or the key's minimum versions.
+	Rejected AuditTally `json:"rejected,omitzero"`
+	// For a version, the key's rejected requests that may have needed it. Releases up to 0.8.0 don't record which
+	// version a rejected request asked for.
+	PossiblyRejected AuditTally `json:"possibly_rejected,omitzero"`
 }
 
 // Values of KeyUsage.Status.
@@ -80,6 +92,8 @@ type AuditUsage struct {
 	Percent int `json:"percent,omitzero"`
 	// With `usage=operations`, the keys that were used, including deleted ones, with the most items first.
 	Uses []AuditKeyUse `json:"uses,omitzero"`
+	// Whether the usage includes rejected requests. It is absent in releases up to 0.8.0.
+	CountsRejections bool `json:"counts_rejections,omitzero"`
 	AuditCoverage
 }
 

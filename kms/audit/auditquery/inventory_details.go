@@ -103,9 +103,22 @@ func keyVersions(st *state.State, k *keystate.Key) (versions []wire.AuditKeyVers
 			Imported:  timeOf(importTime(k, v)),
 			Device:    device,
 			DeviceKey: label,
+
+			BelowMinimum: belowMinimum(k, v),
 		})
 	})
 	return versions
+}
+
+// belowMinimum names the stricter of the key's minimum versions that v is below, or returns "".
+func belowMinimum(k *keystate.Key, v *keystate.KeyVersion) string {
+	switch {
+	case v.Number < k.MinDecryption:
+		return "decryption"
+	case v.Number < k.MinEncryption:
+		return "encryption"
+	}
+	return ""
 }
 
 // deviceOf returns empty strings for a software version.

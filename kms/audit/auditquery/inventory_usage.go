@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/keyusage"
 	"github.com/signet-kms/signet/client/wire"
@@ -92,6 +91,7 @@ func (s *Service) inventoryWithUsage(ctx context.Context, c *node.Call, q *inven
 }
 
 func newUsageCount(inventory wire.AuditInventory, q *inventoryQuery) *usageCount {
+	inventory.Usage.CountsRejections = true
 	inventory.Usage.To = cmp.Or(q.to, inventory.Time)
 	// A period that starts on the hour makes the best use of the log's totals.
 	inventory.Usage.From = cmp.Or(q.from, inventory.Usage.To.Add(-defaultUsagePeriod).Truncate(time.Hour))
@@ -108,7 +108,6 @@ func newUsageCount(inventory wire.AuditInventory, q *inventoryQuery) *usageCount
 	// The filter has no mount, because a moved key has records under its earlier paths.
 	filter := search.Filter{
 		Kind:    search.KindUse,
-		Outcome: audit.OutcomeOK,
 		Key:     q.key,
 		From:    inventory.Usage.From,
 		To:      q.to,
@@ -117,7 +116,7 @@ func newUsageCount(inventory wire.AuditInventory, q *inventoryQuery) *usageCount
 	return &usageCount{
 		inventory: inventory,
 		query: &query{
-			terms:       terms{Mode: counting, Filter: filter, By: keyusage.Columns(detail)},
+			terms:       terms{Mode: counting, Filter: filter, By: keyusage.ColumnsWithOutcome(detail)},
 			nodes:       q.nodes,
 			skipRemoved: true, // usageCount.former has them instead
 		},
@@ -147,8 +146,8 @@ func (s *Service) countPage(ctx context.Context, c *node.Call, count *usageCount
 		}
 
 		page := p.answer.Counts
-		count.counts.Add(page.Groups)
-		if page.Unpaired > 0 || page.Other != (wire.AuditTally{}) {
+		count.counts.AddWithOutcome(page.Groups)
+		if page.Other != (wire.AuditTally{}) { // page.Unpaired has only intents, which never count as uses
 			caveat := "node " + p.id + " couldn't count all of its records; choose a shorter period"
 			usage.Extend(wire.AuditCoverage{Incomplete: true, Caveats: []string{caveat}})
 		}
