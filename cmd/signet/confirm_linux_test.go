@@ -78,6 +78,16 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		t.Errorf("key list doesn't show types: %s", screen)
 	}
 	signet("key config box --min-decryption-version 2 --min-encryption-version 2 --deletion-allowed", "", typedIn, 0)
+	signet("encrypt box role.hcl --key-version 1", "", typedIn, 1)
+	for args, want := range map[string]string{
+		"key trim box --min-available-version 2": "version 1 (below the minimum decryption version) is still needed",
+		"key delete box":                         "the key is still needed: Signet rejected 1 request",
+		"key state box 2 compromised":            "backups may still need",
+	} {
+		if screen := signet(args, "no", typedIn, cli.ExitUsage); !strings.Contains(screen, want) {
+			t.Errorf("signet %s asks: %s", args, screen)
+		}
+	}
 	signet("key state box 2 suspended", "no", typedIn, 0)
 	for _, c := range []struct{ args, want string }{
 		{"key state box 2 retired", "is the current version"},

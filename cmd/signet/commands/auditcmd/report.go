@@ -102,6 +102,11 @@ on sys/audit/count and sys/audit/inventory.`,
 		if err := r.printReport(rep); err != nil {
 			return err
 		}
+
+		r.warnOfRejections(rep.Keys)
+		if len(rep.UnusedKeys) > 0 && r.ToTerminal() {
+			r.Note(cli.IdleIsNotUnneeded)
+		}
 		return r.finish(rep.AuditCoverage)
 	})
 }

@@ -90,7 +90,32 @@ func (r *run) reportKeys(ctx context.Context, q client.InventoryQuery) error {
 	}
 
 	r.Note("usage was counted from " + cli.Cell(usage.From) + " to " + cli.Cell(usage.To))
+	r.warnOfRejections(inventory.Keys)
+	if !usage.CountsRejections {
+		r.Note("warning: " + cli.RejectionsNotCounted)
+	}
+	if len(inventory.Keys) > 0 {
+		r.Note(cli.IdleIsNotUnneeded)
+	}
 	return r.finish(usage.AuditCoverage)
+}
+
+// warnOfRejections names each version with rejected requests, or its key if no listed version has any.
+func (r *run) warnOfRejections(keys []wire.AuditKey) {
+	for _, k := range keys {
+		subject := "the key " + cli.Printable(k.Name)
+		warned := false
+		for _, v := range k.Versions {
+			if text := cli.RejectionWarning(fmt.Sprintf("version %d of %s", v.Version, subject), v.Usage); text != "" {
+				r.Note("warning: " + text)
+				warned = true
+			}
+		}
+
+		if text := cli.RejectionWarning("a version of "+subject, k.Usage); text != "" && !warned {
+			r.Note("warning: " + text)
+		}
+	}
 }
 
 // unknownUsage explains the unknown usage of the listed keys and versions, and of keys that --only left out.
@@ -120,7 +145,7 @@ func inventorySection(keys []wire.AuditKey) section {
 	columns := cli.Row{
 		"name", "kind", "mount", "type", "algorithm", "quantum_safe", "owner", "description", "tags", "created",
 		"age_days", "version", "state", "last_rotation", "next_rotation", "usage", "last_used", "requests",
-		"usage_note", "approval_rule", "device", "device_key", "imported",
+		"usage_note", "approval_rule", "device", "device_key", "imported", "rejected", "last_rejected",
 	}
 	return sectionOf("key inventory", columns, keys, func(k wire.AuditKey) cli.Row {
 		var tags []string
@@ -138,6 +163,7 @@ func inventorySection(keys []wire.AuditKey) section {
 			strings.Join(tags, ", "), k.Created, ageInDays(k), k.Version, k.State, timeCell(k.LastRotation),
 			timeCell(k.NextRotation), k.Usage.Status, timeCell(k.Usage.Last), k.Usage.Requests,
 			k.Usage.Reason, approval, k.Device, k.DeviceKey, timeCell(k.Imported),
+			rejectedCell(k.Usage), timeCell(k.Usage.Rejected.Last),
 		}
 	})
 }
@@ -164,6 +190,10 @@ func inventorySummary(keys []wire.AuditKey) section {
 		}
 
 		noUse := map[string]string{wire.UsageNever: "never", wire.UsageUnused: "not in the period"}[k.Usage.Status]
+		if k.Usage.Rejected.Items > 0 {
+			noUse = "only rejections"
+		}
+
 		row := cli.Row{
 			k.Name, keyType, k.QuantumSafe.Value, k.Owner, ageCell(k),
 			dateOr(k.LastRotation, "never"), dateOr(k.NextRotation, ""),
@@ -177,16 +207,27 @@ func inventorySummary(keys []wire.AuditKey) section {
 }
 
 func keyVersionRows(keys ...wire.AuditKey) []cli.Row {
-	rows := []cli.Row{{"name", "version", "state", "created", "usage", "last_used", "requests", "device"}}
+	rows := []cli.Row{{
+		"name", "version", "state", "created", "usage", "last_used", "requests", "device", "rejected", "below_minimum",
+	}}
 	for _, k := range keys {
 		for _, v := range k.Versions {
 			u := v.Usage
 			rows = append(rows, cli.Row{
 				k.Name, v.Version, v.State, v.Created, u.Status, timeCell(u.Last), u.Requests, v.Device,
+				rejectedCell(u), v.BelowMinimum,
 			})
 		}
 	}
 	return rows
+}
+
+// rejectedCell is empty instead of 0, because an older server doesn't count rejections.
+func rejectedCell(usage wire.KeyUsage) any {
+	if usage.Rejected.Items == 0 {
+		return ""
+	}
+	return usage.Rejected.Items
 }
 
 // printKeysWithVersions prints more than one key if several mounts have a key with the same name.

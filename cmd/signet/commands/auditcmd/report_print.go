@@ -149,13 +149,16 @@ func oneTable(sections []section) []cli.Row {
 		"section", "name", "who", "from", "to", "finding", "requests", "items", "last", "operation",
 		"kind", "created", "step", "due", "accessor", "expires", "policies", "code", "owner",
 	}
+	newest := cli.Row{"rejected", "last_rejected"} // these must not displace the columns of a later section
 	for _, s := range sections {
 		for _, name := range s.rows[0] {
-			if !slices.Contains(columns, name) {
+			if !slices.Contains(columns, name) && !slices.Contains(newest, name) {
 				columns = append(columns, name)
 			}
 		}
 	}
+	columns = append(columns, newest...)
+
 	table := []cli.Row{columns}
 	for _, s := range sections {
 		for _, row := range s.rows[1:] {

@@ -31,7 +31,8 @@ capability.
 undone: the key can never sign again, and its ciphertexts can't be decrypted.
 A key in an HSM remains there until you delete it with the vendor's tool.
 
-If you type the command, it shows the key's last use and asks you to confirm.`,
+If you type the command, it shows the key's last use and rejected requests, and
+asks you to confirm.`,
 		Example: "  signet key delete web\n  signet key delete web --grace 30d\n  signet key delete web --now --yes",
 	}
 	f := cmd.Flags()
@@ -123,7 +124,9 @@ func newKeyTrimCommand(c *cli.Env) *cobra.Command {
 of use with "signet key config": N can't be greater than the key's minimum
 decryption version or its minimum encryption version.
 
-If you type the command, it shows their last use and asks you to confirm.`,
+If you type the command, it shows their last use and rejected requests, and asks
+you to confirm. Stored data and backups may still need a version that has had no
+recent requests.`,
 		Example: "  signet key config web --min-decryption-version 3 --min-encryption-version 3\n  signet key trim web --min-available-version 3",
 	}
 	from := cmd.Flags().Int("min-available-version", 0, "the oldest version `N` to keep (required)")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,59 +20,110 @@ import (
 // usageTimeout limits how long a prompt waits for the audit log. The user may be responding to a leak.
 const usageTimeout = 10 * time.Second
 
-// keyLastUse returns the line of a prompt that says when a key was last used.
+// maxWarnedVersions keeps a prompt on one screen.
+const maxWarnedVersions = 10
+
+// keyLastUse returns the lines of a prompt that say whether clients still need a key.
 func keyLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name string) string {
-	return lastUse(ctx, c, cmd, name, keyusage.ByKey, func(key wire.AuditKey) wire.KeyUsage { return key.Usage })
+	return lastUse(ctx, c, cmd, name, keyusage.ByKey, func(key wire.AuditKey) (wire.KeyUsage, []string) {
+		if text := cli.RejectionWarning("the key", key.Usage); text != "" {
+			return key.Usage, []string{text}
+		}
+		return key.Usage, nil
+	})
 }
 
 // versionsLastUse is like keyLastUse for the versions from first to last.
 func versionsLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name string, first, last int) string {
-	return lastUse(ctx, c, cmd, name, keyusage.ByVersion, func(key wire.AuditKey) wire.KeyUsage {
-		return combinedUsage(key.Versions, first, last)
+	return lastUse(ctx, c, cmd, name, keyusage.ByVersion, func(key wire.AuditKey) (wire.KeyUsage, []string) {
+		versions := slices.DeleteFunc(key.Versions, func(v wire.AuditKeyVersion) bool {
+			return v.Version < first || v.Version > last
+		})
+		return combinedUsage(versions), versionWarnings(versions)
 	})
 }
 
 // lastUse never fails, because a user who can't read the audit log must still be able to confirm.
 func lastUse(
-	ctx context.Context, c *cli.Env, cmd *cobra.Command, name, detail string, pick func(wire.AuditKey) wire.KeyUsage,
+	ctx context.Context, c *cli.Env, cmd *cobra.Command, name, detail string,
+	pick func(wire.AuditKey) (usage wire.KeyUsage, warnings []string),
 ) string {
-	ctx, cancel := context.WithTimeout(ctx, usageTimeout)
-	defer cancel()
+	const reminder = "\n" + cli.IdleIsNotUnneeded
 
 	path := cli.KeyPath{Mount: cmd.Flag("mount").Value.String(), Name: name}
-	var inventory wire.AuditInventory
+	inventory, whyNot := countUsage(ctx, c, path, detail, usageTimeout)
+	if whyNot != "" {
+		return "\nlast use: unknown, because " + cli.Printable(strings.TrimSpace(whyNot)) + reminder
+	}
+
+	usage, warnings := pick(inventory.Keys[0])
+	if !inventory.Usage.CountsRejections {
+		warnings = append(warnings, cli.RejectionsNotCounted)
+	}
+
+	text := "\nlast use: " + describeUsage(usage, inventory.Usage.From)
+	for _, warning := range warnings {
+		text += "\nwarning: " + warning
+	}
+	return text + reminder
+}
+
+// countUsage returns an inventory that contains the key, or else the reason why its usage is unknown.
+func countUsage(
+	ctx context.Context, c *cli.Env, path cli.KeyPath, detail string, limit time.Duration,
+) (inventory wire.AuditInventory, whyNot string) {
+	// The SDK would divide a deadline among its attempts, and abandon one healthy node after another in mid-count.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	timer := time.AfterFunc(limit, cancel)
+	defer timer.Stop()
+
 	cl, err := c.Connect()
 	if err == nil {
-		query := client.InventoryQuery{Mount: path.Mount, Key: name, Usage: detail, KeysOnly: true}
+		query := client.InventoryQuery{Mount: path.Mount, Key: path.Name, Usage: detail, KeysOnly: true}
 		inventory, err = cl.Sys().KeyInventory(ctx, query)
 	}
 
-	usage := wire.KeyUsage{Status: wire.UsageUnknown}
 	switch {
 	case err == nil && len(inventory.Keys) > 0:
-		usage = pick(inventory.Keys[0])
 	case err == nil:
-		usage.Reason = "the key is deleted or doesn't exist; check with: signet audit count --kind use --key " +
-			path.Args()
+		whyNot = "the key is deleted or doesn't exist; check with: signet audit count --kind use --key " + path.Args()
 	case cli.CodeOf(err) == wire.PermissionDenied:
-		usage.Reason = "your token needs read and sudo on sys/audit/inventory and sys/audit/count to see it"
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		usage.Reason = "reading the audit log took too long; check with: signet audit report --key " + path.Args()
+		whyNot = "your token needs read and sudo on sys/audit/inventory and sys/audit/count to see it"
+	case ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded):
+		whyNot = "reading the audit log took too long; check with: signet audit report --key " + path.Args()
 	default:
-		usage.Reason = cli.Describe(err)
+		whyNot = cli.Describe(err)
 	}
-	return "\nlast use: " + describeUsage(usage, inventory.Usage.From)
+	return inventory, whyNot
+}
+
+// versionWarnings names the versions for which requests were rejected.
+func versionWarnings(versions []wire.AuditKeyVersion) (warnings []string) {
+	for _, v := range versions {
+		subject := fmt.Sprintf("version %d", v.Version)
+		if v.BelowMinimum != "" {
+			subject += " (below the minimum " + cli.Printable(v.BelowMinimum) + " version)"
+		}
+		if text := cli.RejectionWarning(subject, v.Usage); text != "" {
+			warnings = append(warnings, text)
+		}
+	}
+
+	if omitted := len(warnings) - maxWarnedVersions; omitted > 0 {
+		more := cli.Count(omitted, "more version", "more versions").Terminal
+		warnings = append(warnings[:maxWarnedVersions], more+" may still be needed")
+	}
+	return warnings
 }
 
 // combinedUsage returns the usage of a range of versions. Its status is the one that most deserves a second look.
-func combinedUsage(versions []wire.AuditKeyVersion, first, last int) (sum wire.KeyUsage) {
+func combinedUsage(versions []wire.AuditKeyVersion) (sum wire.KeyUsage) {
 	seen := map[string]bool{}
 	for _, v := range versions {
-		if first <= v.Version && v.Version <= last {
-			seen[v.Usage.Status] = true
-			sum.Add(v.Usage.AuditTally)
-			sum.Reason = cmp.Or(sum.Reason, v.Usage.Reason)
-		}
+		seen[v.Usage.Status] = true
+		sum.Add(v.Usage.AuditTally)
+		sum.Reason = cmp.Or(sum.Reason, v.Usage.Reason)
 	}
 
 	for _, status := range []string{wire.UsageUsed, wire.UsageUnknown, wire.UsageUnused, wire.UsageNever} {
@@ -93,6 +145,10 @@ func describeUsage(usage wire.KeyUsage, from time.Time) string {
 	case wire.UsageUnused:
 		return "none " + since
 	case wire.UsageUsed:
+		if usage.Last.IsZero() {
+			return "only rejected requests were found " + since
+		}
+
 		requests := cli.Count(int(usage.Requests), "request", "requests").Terminal
 		text := fmt.Sprintf("%s (%s %s)", cli.Cell(usage.Last), requests, since)
 		if reason != "" {

@@ -38,7 +38,8 @@ For a key in an HSM, a state applies only to Signet. The key remains in the
 device until you delete it with the vendor's tool.
 
 You can't undo retired, compromised, or destroyed. If you type the command, it
-shows the version's last use and asks you to confirm these states.`,
+shows the version's last use and rejected requests, and asks you to confirm
+these states.`,
 		Example: "  signet key state web 3 suspended --reason 'under inquiry'\n  signet key state web 3 active",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
@@ -109,7 +110,9 @@ func permanentEffect(version, state string) string {
 	const loss = "\nafter that, Signet can never decrypt or verify anything that this version encrypted or signed"
 	switch state {
 	case "retired":
-		return "this permanently retires " + version + "\nit will still decrypt and verify, but can never encrypt or sign again"
+		return "this permanently retires " + version +
+			"\nit will still decrypt and verify, but can never encrypt, sign, or compute an HMAC again" +
+			"\nif you search an index of its HMACs or convergent ciphertexts, first rebuild it with another version"
 	case "compromised":
 		return "this permanently marks " + version + " as compromised" + loss +
 			"\nif you aren't sure, use the state suspended, which you can undo"

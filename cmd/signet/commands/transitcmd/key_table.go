@@ -112,7 +112,7 @@ func versionRows(key wire.KeyData) []cli.Row {
 		if v.PublicOnly {
 			v.State += ", public key only"
 		}
-		row := cli.Row{name, v.CreationTime, cli.VersionState(v.State, key.VersionInfo[name].Compromised), v.KID}
+		row := cli.Row{name, v.CreationTime, stateCell(key, name, v.State), v.KID}
 		if labeled {
 			row = append(row, v.JWTKID)
 		}
@@ -128,6 +128,16 @@ func versionRows(key wire.KeyData) []cli.Row {
 		rows[0] = append(rows[0], "ENCRYPTIONS")
 	}
 	return rows
+}
+
+// stateCell says at a terminal that a version can't be used despite its state, if it is below the minimum.
+func stateCell(key wire.KeyData, version, state string) any {
+	number, err := strconv.Atoi(version)
+	looksUsable := state == wire.StateActive || state == wire.StateRetired
+	if err == nil && looksUsable && number < key.MinDecryptionVersion {
+		return cli.Variant{Piped: state, Terminal: state + " (below the minimum)"}
+	}
+	return cli.VersionState(state, key.VersionInfo[version].Compromised)
 }
 
 // encryptions returns a version's count and limit, or "" if its encryptions are not counted.
