@@ -58,6 +58,28 @@ path "sys/policies/access" { capabilities = ["update", "sudo"] }`)
 	p.Await("Who has access", "verifiers")
 }
 
+func TestDisabledVersionShowsItsRejections(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	n.Must("transit/keys/orders", nil)
+	n.Must("transit/keys/orders/rotate", nil)
+	n.Must("transit/keys/orders/config", object{"min_decryption_version": 2})
+	old := object{"ciphertext": "vault:v1:AAAA"}
+	n.Must("transit/rewrap/orders", object{"batch_input": []object{old, old}})
+	n.Policy("auditor", `path "sys/audit/*" { capabilities = ["read", "sudo"] }`)
+
+	p := logIn(t, n, n.NewToken("auditor"), "#/keys")
+	p.Await("Unused 0", "Only rejections", "2 rejected")
+	p.Click("orders")
+	p.Await("Below the minimum", "2 rejected", "backups may still need")
+
+	p = logIn(t, n, n.Root(), "#/keys?key=orders")
+	p.Await("Below the minimum", "2 rejected")
+	p.check("key-rejections")
+	p.choose("More actions", "Delete key…")
+	p.Await("This key is still needed", "rejected 2 items in 1 request")
+}
+
 func TestTabsShowNoCountsOfAnotherMount(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -1,14 +1,17 @@
 // Reads the key inventory, and shows what it says about usage. Only the server decides whether a key is unused.
 import { Needs, Problem, useRights } from "./actions.js";
 import { useLoad } from "./api.js";
-import { Button, Notice } from "./controls.js";
+import { Button, Notice, Tag } from "./controls.js";
 import { html, useState } from "./html.js";
 import { readPage } from "./pages.js";
-import { Text, count } from "./text.js";
+import { Text, count, number } from "./text.js";
 import { Time, now, relative } from "./time.js";
 
 /**
- * @typedef {{ status: string, requests: number, last?: string, reason?: string }} Usage
+ * @typedef {{ requests: number, items: number, last: string }} Tally
+ * @typedef {{
+ *   status: string, requests: number, last?: string, reason?: string, rejected?: Tally, possibly_rejected?: Tally,
+ * }} Usage
  * @typedef {Record<string, any>} Fields A query, or an object of the API.
  * @typedef {{ data?: Fields, error?: Error, lacks?: object, busy: boolean, percent: number, reload: () => void }} Count
  */
@@ -19,6 +22,9 @@ export const defaultDays = 90;
 
 // Counting by version reads each record of the key, so for a busier key, it waits for a click.
 const mostRequestsToScan = 200_000;
+
+export const idleIsNotUnneeded =
+  "Stored data and backups may still need a key or version that has had no recent requests.";
 
 /**
  * Continues until the server has finished counting.
@@ -69,6 +75,7 @@ export function useInventory(query, revision) {
 export function lastUsed(usage, days = defaultDays) {
   if (!usage) return "Not checked";
   if (usage.last) return now() - Date.parse(usage.last) < 60_000 ? "Just now" : relative(usage.last);
+  if (usage.rejected) return "Only rejections";
   if (usage.status === "never_used") return "Never";
   return usage.status === "unused" ? `Not in ${days} days` : "Unknown";
 }
@@ -85,6 +92,36 @@ export function lastCounted(counts, groups = []) {
   const { last, requests } = groups.reduce((a, b) => Date.parse(a.last) > Date.parse(b.last) ? a : b);
   return lastUsed({ status: "used", requests, last });
 }
+
+/**
+ * Marks a key or a version in a table, if requests for it were rejected.
+ * @param {{ usage?: Usage }} props
+ */
+export function RejectedTag({ usage }) {
+  const tally = usage?.rejected ?? usage?.possibly_rejected;
+  return tally && html`
+    <div><${Tag} tone="warn">${usage?.rejected ? "" : "Up to "}${number(tally.items)} rejected<//></div>`;
+}
+
+/**
+ * Says that clients still need a key or a version, if requests for it were rejected.
+ * @param {{ usage?: Usage, subject: string }} props
+ */
+function StillNeeded({ usage, subject }) {
+  const tally = usage?.rejected ?? usage?.possibly_rejected;
+  if (!tally) return null;
+
+  const items = tally.items === tally.requests ? "" : `${count(tally.items, "item")} in `;
+  const requests = items + count(tally.requests, "request");
+  const finding = usage?.rejected
+    ? html`<b>${subject} is still needed.</b> Signet rejected ${requests} for it`
+    : html`<b>${subject} may still be needed.</b> An earlier release rejected ${requests} for an unrecorded version`;
+  return html`${finding}, most recently at <${Time} value=${tally.last} />.${" "}`;
+}
+
+/** @param {Count} counted */
+const rejectionsNotCounted = ({ data }) =>
+  data && !data.usage.counts_rejections && "The node that responded is too old to count rejected requests. ";
 
 /** @param {{ of: Count }} props */
 export const Counting = ({ of }) => html`
@@ -130,17 +167,22 @@ export function useKeyUsage(mount, key, latest, onRecount) {
   const note = html`
     <${Problem} error=${byVersion.error} />
     <p class="pad small muted">
+      <${StillNeeded} usage=${usage} subject="A version of this key" />
       ${whole.lacks && html`Usage isn't shown. <${Needs} lacks=${whole.lacks} />`}
       ${byVersion.busy && html`<${Counting} of=${byVersion} />`}
       ${waits && html`<${Button} kind="small" onClick=${() => setAsked(true)}>Check which versions are in use<//>`}
       ${byVersion.data && html`
         Usage covers the ${defaultDays} days up to <${Time} value=${byVersion.data.time} />.${" "}
         ${reason && html`It may be incomplete, because <${Text} value=${reason} />.${" "}`}
+        ${rejectionsNotCounted(byVersion)}${idleIsNotUnneeded}${" "}
         <${Button} kind="link" onClick=${recount}>Refresh<//>`}
     </p>`;
 
   /** @param {{ version: number }} v */
-  const column = (v) => html`<span class="nowrap">${lastUsed(usageIn(byVersion, v.version))}</span>`;
+  const column = (v) => {
+    const ofVersion = usageIn(byVersion, v.version);
+    return html`<span class="nowrap">${lastUsed(ofVersion)}</span><${RejectedTag} usage=${ofVersion} />`;
+  };
   return { usage, versions, column, note, recount };
 }
 
@@ -159,7 +201,9 @@ export function LastUse({ mount, name, version }) {
     <${Notice} tone=${unused ? "" : "warn"}>
       <b>Last use${version && ` of version ${version}`}: ${lastUsed(usage)}.</b>${" "}
       ${usage?.last && `It handled ${count(usage.requests, "request")} in the last ${defaultDays} days. `}
-      ${reason && html`It may still be in use, because <${Text} value=${reason} />.`}
+      <${StillNeeded} usage=${usage} subject=${version ? "This version" : "This key"} />
+      ${reason && html`It may still be in use, because <${Text} value=${reason} />.${" "}`}
+      ${rejectionsNotCounted(counted)}${idleIsNotUnneeded}${" "}
       ${counted.lacks && html`<${Needs} lacks=${counted.lacks} />`}
     <//>`;
 }

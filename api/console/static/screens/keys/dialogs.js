@@ -52,7 +52,8 @@ export function CompromiseKey({ info: key, mount, at, change }) {
           ${key.supports_decryption && html` <b>Rewrap its ciphertexts first, or you lose that data.</b>`}
           ${" "}<b>You can't undo this.</b> If you aren't sure, suspend the version instead.
         </p>`}
-      <${Field} label="Version" options=${choices.map((v) => [v.version, `${v.version}, ${v.state}`])} value=${version}
+      <${Field} label="Version" value=${version}
+        options=${choices.map((v) => [v.version, `${v.version}, ${v.limit || v.state}`])}
         onChange=${(text) => setVersion(Number(text))} />
       <${RemainsInDevice} device=${key.keys[version]?.device} />
       <${LastUse} mount=${mount} name=${key.name} version=${version} />

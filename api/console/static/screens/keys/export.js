@@ -37,6 +37,8 @@ const cellsOf = ({ tags = {}, usage, approval_rule: rule, ...key }) => ({
   device: key.device,
   device_key: key.device_key,
   imported: toSecond(key.imported),
+  rejected: usage?.rejected?.items,
+  last_rejected: toSecond(usage?.rejected?.last),
 });
 
 /** @param {Fields[]} keys */

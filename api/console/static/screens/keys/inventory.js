@@ -4,7 +4,7 @@ import { get, path } from "../../parts/api.js";
 import { Button, Notice } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useMemo, useRef, useState } from "../../parts/html.js";
-import { Counting, defaultDays, useInventory } from "../../parts/inventory.js";
+import { Counting, defaultDays, idleIsNotUnneeded, useInventory } from "../../parts/inventory.js";
 import { Choice, Nothing, Tabs } from "../../parts/layout.js";
 import { Deleted, Find, Restored } from "../../parts/listing.js";
 import { Menu } from "../../parts/menu.js";
@@ -133,6 +133,7 @@ export function Inventory({ mount, filters }) {
         <${Deleted} at=${path`${mount.split("/")}/keys`} kind="key" mount=${mount} />
       </div>` : html`
       <div class="stack key-inventory ${unfolded ? "" : "folded"}">
+        ${view === "unused" && html`<p class="small muted">${idleIsNotUnneeded}</p>`}
         <div class="row toolbar">
           <${Find} screen="keys" label="Find a key" field="key" filters=${{ ...filters, offset: "" }}
             listing=${{ data: rows }} />

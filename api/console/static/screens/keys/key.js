@@ -139,6 +139,8 @@ function Page({ info: key, mount, at, crumb, reload }) {
         <p>
           The new version will ${make} ${lead ? `after a lead time of ${duration(lead)}` : "immediately"}.
           ${" "}Active and retired older versions still ${check}.
+          ${(key.type === "hmac" || key.convergent_encryption) &&
+            " New results won't match a search index, so clients that search one must set key_version first."}
         </p>
       <//>`}
     ${open?.adopt && html`

@@ -35,6 +35,10 @@ function Summary({ info: key, name, lacks }) {
   const target = isIssuer ? { issuer: name } : { mount: key.mount, key: name };
   const pathToCheck = isIssuer ? `jwt/verify/${name}` : `${key.mount}/keys/${name}`;
 
+  const versions = used.versions.slice(-50).map((v) => ({
+    ...v,
+    limit: ["active", "retired"].includes(v.state) && v.below_minimum === "decryption" && "below the minimum",
+  }));
   const columns = {
     ...storageColumn(used.versions),
     Created: (/** @type {Fields} */ v) => dateOf(v.created),
@@ -58,7 +62,7 @@ function Summary({ info: key, name, lacks }) {
     <div class="columns">
       <div class="column">
         <${WhoHasAccess} of=${target} check=${pathToCheck} />
-        <${Versions} versions=${used.versions.slice(-50)} total=${used.versions.length} current=${key.version}
+        <${Versions} versions=${versions} total=${used.versions.length} current=${key.version}
           columns=${columns} note=${used.note} />
       </div>
       <div class="column">

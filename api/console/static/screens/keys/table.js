@@ -1,7 +1,7 @@
 // The table of keys, and its controls. Each key has the fields of the inventory.
 import { Tag } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
-import { lastUsed } from "../../parts/inventory.js";
+import { RejectedTag, lastUsed } from "../../parts/inventory.js";
 import { Choice } from "../../parts/layout.js";
 import { go, href } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
@@ -98,7 +98,8 @@ export const inventoryColumns = (days) => [
     sort: "last-used",
     look: "number",
     label: "Last used",
-    cell: ({ usage }) => usage?.last ? lastUsed(usage) : muted(lastUsed(usage, days)),
+    cell: ({ usage }) => html`
+      ${usage?.last ? lastUsed(usage) : muted(lastUsed(usage, days))}<${RejectedTag} usage=${usage} />`,
   },
 ];
 
