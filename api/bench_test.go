@@ -92,6 +92,31 @@ func BenchmarkVerbs(b *testing.B) {
 	}
 }
 
+// BenchmarkRewrapColumn measures full batches of short values, each with its own context and associated data.
+func BenchmarkRewrapColumn(b *testing.B) {
+	root := resttest.Start(b)
+	root.Post("transit/keys/column", `{"derived":true}`).WantOK()
+
+	items := make([]resttest.Fields, 1000)
+	for i := range items {
+		items[i] = resttest.Fields{
+			"plaintext":       fmt.Appendf(nil, "customer-%d@example.com", i),
+			"context":         fmt.Appendf(nil, "tenant-%d", i%200),
+			"associated_data": fmt.Appendf(nil, "customers/%d", i),
+		}
+	}
+	body := resttest.Fields{"batch_input": items}
+	encrypted := resttest.Decode[wire.BatchData[wire.EncryptResult]](root.Post("transit/encrypt/column", body).WantOK())
+	for i, result := range encrypted.BatchResults {
+		delete(items[i], "plaintext")
+		items[i]["ciphertext"] = result.Ciphertext
+	}
+
+	root.Post("transit/keys/column/rotate", nil).WantOK()
+	body["partial_failure_response_code"] = 400
+	serve(b, root.Server, "/v1/transit/rewrap/column", string(resttest.Marshal(b, body)))
+}
+
 // discardWriter is an http.ResponseWriter that discards the body.
 type discardWriter struct {
 	header http.Header
