@@ -19,12 +19,12 @@ type cipher interface {
 	Rewrap(from, to *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error)
 }
 
-// cipherFor returns the cipher for an item: that of k, or the one derived for the item's context.
-func cipherFor(u *keyring.Use, k *keystate.Key, it *Item) cipher {
-	if k.Derived {
-		return u.Derive(it.Context.Bytes, k.Convergent)
+// cipherFor returns the cipher for an item: that of the key, or the one derived for the item's context.
+func (r *keyRequest) cipherFor(it *Item) cipher {
+	if r.key.Derived {
+		return r.contextOf(it).cipher
 	}
-	return u
+	return r.use
 }
 
 // checkCipherOptions validates the fields that encrypt, decrypt, rewrap and datakey share.

@@ -1,8 +1,10 @@
 package transit
 
 import (
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -38,6 +40,37 @@ func checkContext(k *keystate.Key, context Field) error {
 			k.Name))
 	}
 	return nil
+}
+
+// derivedContext is what the items of a request share if they have the same context.
+type derivedContext struct {
+	cipher *keyring.Derived
+	claim  []audit.Claim // see contextClaim
+}
+
+// maxKeptContexts limits the ciphers of one request to about half a MiB.
+const maxKeptContexts = 256
+
+// contextOf saves a batch from deriving the same key again, which costs more than encrypting a short value.
+func (r *keyRequest) contextOf(it *Item) derivedContext {
+	context := it.Context.Bytes
+	if kept, ok := r.contexts[string(context)]; ok {
+		return kept
+	}
+
+	if r.contexts == nil {
+		r.contexts = map[string]derivedContext{}
+	}
+	if len(r.contexts) == maxKeptContexts {
+		clear(r.contexts)
+	}
+
+	derived := derivedContext{
+		cipher: r.use.Derive(context, r.key.Convergent),
+		claim:  []audit.Claim{{Name: "context", Value: r.hash(gate.HashContext(r.info.name), context)}},
+	}
+	r.contexts[string(context)] = derived
+	return derived
 }
 
 // derivePublicKeys fills in the public keys of a derived Ed25519 key for a context. The versions

@@ -53,7 +53,7 @@ func (encrypter) process(r *keyRequest, it *Item) (Result, auditedValues, error)
 		return Result{}, audited, err
 	}
 
-	ciphertext, err := cipherFor(r.use, r.key, it).Encrypt(v, it.Input.Bytes, it.AAD.Bytes)
+	ciphertext, err := r.cipherFor(it).Encrypt(v, it.Input.Bytes, it.AAD.Bytes)
 	if err != nil {
 		return Result{}, audited, err
 	}
@@ -93,7 +93,7 @@ func (decrypter) process(r *keyRequest, it *Item) (Result, auditedValues, error)
 		return Result{}, audited, err
 	}
 
-	plaintext, err := cipherFor(r.use, r.key, it).Decrypt(v, ciphertext, it.AAD.Bytes)
+	plaintext, err := r.cipherFor(it).Decrypt(v, ciphertext, it.AAD.Bytes)
 	if err != nil {
 		return Result{}, audited, explainCiphertext(r.key, err)
 	}
@@ -229,7 +229,7 @@ func (rewrapper) process(r *keyRequest, it *Item) (Result, auditedValues, error)
 		return Result{}, audited, err
 	}
 
-	fresh, err := cipherFor(r.use, r.key, it).Rewrap(from, to, old, it.AAD.Bytes)
+	fresh, err := r.cipherFor(it).Rewrap(from, to, old, it.AAD.Bytes)
 	if err != nil {
 		return Result{}, audited, explainCiphertext(r.key, err)
 	}

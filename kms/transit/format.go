@@ -49,7 +49,8 @@ func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw [
 		enc = base64.RawURLEncoding.Strict()
 	}
 	// DecodeString skips line breaks. Reject them, so that each value has only one encoding.
-	if raw, err = enc.DecodeString(encoded); err != nil || strings.ContainsAny(encoded, "\r\n") {
+	hasLineBreak := strings.Contains(encoded, "\r") || strings.Contains(encoded, "\n") // faster than ContainsAny
+	if raw, err = enc.DecodeString(encoded); err != nil || hasLineBreak {
 		return 0, nil, errs.Errorf(kind, "%s: unable to decode as base64; %s", kind.Error(), explainEncoding(encoded, jws, kind))
 	}
 	return version, raw, nil

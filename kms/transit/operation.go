@@ -51,6 +51,8 @@ type keyRequest struct {
 	admission *gate.Admission // set once the caller's policies have allowed the request
 	key       *keystate.Key   // set before prepare
 	use       *keyring.Use    // set before process
+
+	contexts map[string]derivedContext // see contextOf
 }
 
 // run performs an operation on all its items, with one policy check and one write to the audit log. For a batch, each
@@ -173,7 +175,7 @@ func (r *keyRequest) contextClaim(it *Item) []audit.Claim {
 	if !r.key.Derived || usesHMACKey || len(it.Context.Bytes) == 0 {
 		return nil
 	}
-	return []audit.Claim{{Name: "context", Value: r.hash(gate.HashContext(r.info.name), it.Context.Bytes)}}
+	return r.contextOf(it).claim
 }
 
 func (r *keyRequest) hash(kind string, value []byte) string {

@@ -23,7 +23,8 @@ var errConvergentAAD = fmt.Errorf("an imported version of a convergent key %w as
 
 // Derived is a Use that works with the keys derived for one context. Each key is the output of
 // HKDF-SHA256 (RFC 5869) over a version's key, with no salt and the context as info. That is Vault's
-// "hkdf_sha256". Derived keys are not cached, because callers choose any number of contexts.
+// "hkdf_sha256". The keyring doesn't cache derived keys, because callers choose any number of contexts.
+// A Derived keeps its last two ciphers, so it isn't safe for concurrent use.
 //
 // The methods fail like those of Use, and with ErrUnsupported for an empty context or a key type
 // without derivation.
@@ -32,6 +33,14 @@ type Derived struct {
 	use        *Use
 	context    []byte
 	convergent bool
+
+	encrypter, decrypter derivedCipher
+}
+
+// derivedCipher is the cipher that one version derives for a context.
+type derivedCipher struct {
+	version *keystate.KeyVersion
+	aead    *randomNonce
 }
 
 // Derive returns u for the keys of a context. If convergent is set, nonces are computed from the
@@ -61,14 +70,24 @@ func (d *Derived) Rewrap(from, to *keystate.KeyVersion, ciphertext, aad []byte) 
 }
 
 func (d *Derived) encrypt(action pass.Action, v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
-	size, nonceKeySize := symmetricBytes(v.Type), 0
+	if d.convergent {
+		return d.encryptConvergent(action, v, plaintext, aad)
+	}
+
+	aead, err := d.cipher(action, v, &d.encrypter)
+	if err != nil {
+		return nil, err
+	}
+	return aead.Encrypt(plaintext, aad)
+}
+
+func (d *Derived) encryptConvergent(action pass.Action, v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+	size, nonceKeySize := symmetricBytes(v.Type), sha256.Size
 	switch {
-	case d.convergent && len(aad) != 0 && v.Imported:
+	case len(aad) != 0 && v.Imported:
 		return nil, errConvergentAAD
-	case d.convergent && len(aad) != 0:
+	case len(aad) != 0:
 		nonceKeySize = 2 * sha256.Size // the second key keeps these nonces apart from those without associated data
-	case d.convergent:
-		nonceKeySize = sha256.Size
 	}
 	keys, err := d.cipherKeys(action, v, size+nonceKeySize)
 	if err != nil {
@@ -78,9 +97,6 @@ func (d *Derived) encrypt(action pass.Action, v *keystate.KeyVersion, plaintext,
 	aead, err := newAEAD(v.Type, keys[:size])
 	if err != nil {
 		return nil, err
-	}
-	if !d.convergent {
-		return (&randomNonce{aead: aead}).Encrypt(plaintext, aad)
 	}
 	mac := hmac.New(sha256.New, keys[len(keys)-sha256.Size:])
 	if len(aad) != 0 { // unlike in Vault, where a plaintext has one nonce for all associated data
@@ -93,6 +109,22 @@ func (d *Derived) encrypt(action pass.Action, v *keystate.KeyVersion, plaintext,
 }
 
 func (d *Derived) decrypt(action pass.Action, v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+	aead, err := d.cipher(action, v, &d.decrypter)
+	if err != nil {
+		return nil, err
+	}
+	return (&secret{aead: aead}).decrypt(ciphertext, aad)
+}
+
+// cipher returns the cipher that v derives, and keeps it in last. Even a kept cipher needs the Use's permission.
+func (d *Derived) cipher(action pass.Action, v *keystate.KeyVersion, last *derivedCipher) (*randomNonce, error) {
+	if _, err := d.use.admit(action, v); err != nil {
+		return nil, err
+	}
+	if last.version == v {
+		return last.aead, nil
+	}
+
 	key, err := d.cipherKeys(action, v, symmetricBytes(v.Type))
 	if err != nil {
 		return nil, err
@@ -102,7 +134,9 @@ func (d *Derived) decrypt(action pass.Action, v *keystate.KeyVersion, ciphertext
 	if err != nil {
 		return nil, err
 	}
-	return (&secret{aead: &randomNonce{aead: aead}}).decrypt(ciphertext, aad)
+
+	*last = derivedCipher{version: v, aead: &randomNonce{aead: aead}}
+	return last.aead, nil
 }
 
 // cipherKeys returns the first n bytes that v derives: the cipher's key, then the key for convergent
