@@ -39,6 +39,7 @@ func TestQuickRun(t *testing.T) {
 		"There was no `vault` in `PATH`",
 		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
 		`\| the console's first page of keys \| \d[\d,.]* \| \d\d \|`, // less than 100 KB
+		`\| derived, 200 contexts in a batch \| [^|]+ \| \d`,
 		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
 		`\| EdDSA \| \*\*\d[^|]+\| \d[\d,.]* \| \d[\d,.]* \|\n`, // a complete JWT
 		`\| Signet( \| [^|]+){4} \| \d+ of \d`,

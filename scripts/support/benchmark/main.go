@@ -28,6 +28,7 @@ type bench struct {
 	scale
 
 	Operations []operationRow
+	Rewraps    []rewrapRow
 	JWTs       []jwtRow
 	Verifiers  []verifierRow
 	Agent      *agentRow
@@ -160,7 +161,8 @@ func (b *bench) run(only string) error {
 		name    string
 		measure func(context.Context) error
 	}{
-		{"operations", b.operations}, {"jwt", b.jwts}, {"verifiers", b.verifiers}, {"agent", b.agent},
+		{"operations", b.operations}, {"rewrap", b.rewraps},
+		{"jwt", b.jwts}, {"verifiers", b.verifiers}, {"agent", b.agent},
 		{"device", b.device}, {"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor},
 		{"overload", b.overload}, {"failover", b.failover}, {"audit", b.oldAuditLog},
 	} {
