@@ -81,7 +81,7 @@ var restricted = []struct {
 			"raftstore/identity.go",                                                 // handles the node's TLS key
 			"test/releasedata/",                                                     // signs a throwaway certificate and JWT
 			"cmd/signet/commands/tlscmd/issue.go",                                   // makes the operator's own TLS keys
-			"cmd/signet/commands/transitcmd/stream.go",                              // encrypts a user's file under a data key
+			"client/stream/format.go",                                               // encrypts a user's file under a data key
 			"cmd/signet/commands/transitcmd/subject.go",                             // signs a request's template with a throwaway key
 			"cmd/signet/agent/ssh.go", "cmd/signet/commands/transitcmd/key_read.go", // encode SSH public keys and signatures
 			"cmd/signet/cli/input_ssh.go",                                            // parses SSH public keys

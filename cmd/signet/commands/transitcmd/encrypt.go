@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/stream"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -32,19 +33,17 @@ is a binary stream. "signet decrypt" accepts both formats.`,
 	aadFlag(cmd, &req.AssociatedData)
 	contextFlag(cmd, &req.Context)
 	keyVersionFlag(cmd, &req.KeyVersion)
-	stream := cmd.Flags().Bool("stream", false, "encrypt locally with a data key, regardless of the input's size")
+	asStream := cmd.Flags().Bool("stream", false, "encrypt locally with a data key, regardless of the input's size")
 	to := outFlag(c, cmd)
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
 		var input []byte
 		var err error
-		if !*stream {
+		if !*asStream {
 			input, err = in.ReadAtMost(cli.MaxInput)
 		}
-		if *stream || cli.IsTooLarge(err) {
-			return result{}, encryptStream(ctx, to, streamKey{t, key, req.AssociatedData, req.Context, req.KeyVersion}, func(w io.Writer) error {
-				_, err := io.Copy(w, in.Stream(ctx, "encrypting"))
-				return err
-			})
+		if *asStream || cli.IsTooLarge(err) {
+			k := streamKey(t, key, req.AssociatedData, req.Context, req.KeyVersion)
+			return result{}, encryptStream(ctx, to, in.Stream(ctx, "encrypting"), k)
 		}
 		if err != nil {
 			return result{}, err
@@ -76,21 +75,26 @@ then set --min-stream-version 2.`,
 	minStreamFlag(cmd)
 	to := outFlag(c, cmd)
 	return onInput(c, cli.Wrappable(cmd), func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
-		ciphertext, stream, err := readCiphertext(cmd, in)
+		acceptV1, err := acceptsStreamV1(cmd)
 		if err != nil {
 			return result{}, err
 		}
-		if cmd.Flags().Changed(cli.WrapFlag) && (stream != nil || cmd.Flags().Changed("out")) {
+		isStream := in.HasPrefix(stream.Prefix)
+		if cmd.Flags().Changed(cli.WrapFlag) && (isStream || cmd.Flags().Changed("out")) {
 			return result{}, cli.Usage(cmd, "--"+cli.WrapFlag+" cannot be used with a stream, or with --out")
 		}
-		if stream != nil {
-			dataKey, err := streamKey{transit: t, name: key, aad: req.AssociatedData, context: req.Context}.open(ctx, *stream)
-			if err != nil {
-				return result{}, err
-			}
-			warnOfOldStream(c, stream)
-			return result{}, decryptStream(ctx, to, in, *stream, dataKey)
+
+		if isStream {
+			k := streamKey(t, key, req.AssociatedData, req.Context, wire.Int{})
+			k.AllowVersion1 = acceptV1
+			return result{}, withStreamHints(decryptStream(ctx, to, in, k))
 		}
+
+		ciphertext, err := readCiphertext(cmd, in)
+		if err != nil {
+			return result{}, err
+		}
+
 		req.Ciphertext = ciphertext
 		plaintext, err := t.Decrypt(ctx, key, req)
 		return to.save(result{value: wire.DecryptData{Plaintext: wire.BytesOf(plaintext)}, table: func(w io.Writer) error {
@@ -121,45 +125,39 @@ input is rewrapped as usual.`,
 	upgrade := cmd.Flags().Bool("upgrade-stream", false, "convert a version 1 stream to version 2")
 	to := outFlag(c, cmd)
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
-		ciphertext, stream, err := readCiphertext(cmd, in)
+		acceptV1, err := acceptsStreamV1(cmd)
 		if err != nil {
 			return result{}, err
 		}
-		if stream != nil {
-			k := streamKey{t, key, req.AssociatedData, req.Context, req.KeyVersion}
-			if *upgrade && stream.format == streamV1 {
-				return result{}, upgradeStream(ctx, to, in, *stream, k)
+
+		if in.HasPrefix(stream.Prefix) {
+			k := streamKey(t, key, req.AssociatedData, req.Context, req.KeyVersion)
+			k.AllowVersion1 = acceptV1
+			if *upgrade && isOldStream(in) {
+				return result{}, withStreamHints(upgradeStream(ctx, to, in, k))
 			}
-			warnOfOldStream(c, stream)
-			return result{}, rewrapStream(ctx, to, in, *stream, k)
+			return result{}, withStreamHints(rewrapStream(ctx, to, in, k))
 		}
+
+		ciphertext, err := readCiphertext(cmd, in)
+		if err != nil {
+			return result{}, err
+		}
+
 		req.Ciphertext = ciphertext
 		out, err := t.Rewrap(ctx, key, req)
 		return to.save(result{value: out, table: cli.Line(cli.Printable(out.Ciphertext))}, err)
 	})
 }
 
-// readCiphertext returns either the ciphertext in the input, or the header of a stream. The input then continues
-// after the header. cmd must have the flag of minStreamFlag.
-func readCiphertext(cmd *cobra.Command, in *cli.Input) (ciphertext string, stream *streamHeader, err error) {
-	acceptV1, err := acceptsStreamV1(cmd)
-	if err != nil {
-		return "", nil, err
-	}
-	if in.HasPrefix(streamName) {
-		h, err := readStreamHeader(in)
-		if h.format == streamV1 && !acceptV1 {
-			err = errStreamTooOld
-		}
-		return "", &h, err
-	}
+// readCiphertext returns the ciphertext in an input that doesn't begin like a stream.
+func readCiphertext(cmd *cobra.Command, in *cli.Input) (string, error) {
 	input, err := in.ReadAtMost(maxCiphertext)
 	if err != nil {
-		return "", nil, err
+		return "", err
 	}
-	if text, _ := savedtext.Decode(input[:min(len(input), 2*len(streamName)+2)&^1]); strings.HasPrefix(string(text), streamName) {
-		return "", nil, errStreamAsText
+	if text, _ := savedtext.Decode(input[:min(len(input), 2*len(stream.Prefix)+2)&^1]); strings.HasPrefix(string(text), stream.Prefix) {
+		return "", withStreamHints(stream.ErrConverted)
 	}
-	ciphertext, err = ciphertextIn(cmd, input)
-	return ciphertext, nil, err
+	return ciphertextIn(cmd, input)
 }

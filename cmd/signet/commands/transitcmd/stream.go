@@ -4,172 +4,122 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
-	"strings"
 
-	"github.com/tink-crypto/tink-go/v2/streamingaead/subtle"
-
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/stream"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// A stream is a line of text, followed by Tink's AES-GCM-HKDF streaming AEAD. The line has the format's name and
-// version, and the data key as a transit ciphertext. Only name and version are associated data, so that a rewrap can
-// replace the ciphertext; another data key fails at the first segment. docs/keys/large-files.md describes both versions.
-const (
-	streamName    = "signet-stream-"
-	streamV1      = streamName + "v1" // is read and rewrapped, but never created; see binding
-	streamV2      = streamName + "v2"
-	streamSegment = 1 << 20
-)
-
-var (
-	errStreamDamaged = cli.WithHints(errors.New("the encrypted stream was modified or truncated"), "discard any output, and use another copy of the encrypted file")
-	errStreamAsText  = cli.WithHints(errors.New("the stream was converted as if it were text, and cannot be decrypted"),
-		"PowerShell's > and text-mode transfers cause this; write streams with --out, and transfer them in binary mode")
-)
-
-// A streamHeader is the first line of a stream.
-type streamHeader struct {
-	format     string
-	binding    binding // empty in version 1
-	ciphertext string
+// streamKey returns a transit key with the values of --aad, --context, and --key-version.
+func streamKey(t client.Transit, name string, aad, keyContext wire.Bytes, version wire.Int) stream.Key {
+	return stream.Key{
+		Transit:        t,
+		Name:           name,
+		AssociatedData: bytesFlag{&aad}.String(),
+		Context:        bytesFlag{&keyContext}.String(),
+		Version:        int(version.Value),
+	}
 }
 
-func (h streamHeader) line() string {
-	if h.format == streamV1 {
-		return h.format + " " + h.ciphertext + "\n"
-	}
-	return h.format + " " + string(h.binding) + " " + h.ciphertext + "\n"
-}
-
-// readStreamHeader consumes a stream's first line.
-func readStreamHeader(in *cli.Input) (streamHeader, error) {
-	line, err := in.ReadLine()
-	format, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-	switch {
-	case errors.Is(err, context.Canceled):
-		return streamHeader{}, err
-	case err != nil:
-		return streamHeader{}, errStreamDamaged
-	case strings.HasSuffix(rest, "\r"):
-		return streamHeader{}, errStreamAsText
-	case format == streamV1:
-		return streamHeader{format: format, ciphertext: rest}, nil
-	case format != streamV2:
-		return streamHeader{}, errors.New("this version of Signet doesn't support the stream's format; try a newer version")
-	}
-	name, ciphertext, _ := strings.Cut(rest, " ")
-	if !slices.Contains([]binding{bindAAD, bindContext, bindRSA}, binding(name)) {
-		return streamHeader{}, errStreamDamaged
-	}
-	return streamHeader{format, binding(name), ciphertext}, nil
-}
-
-func streamCipher(dataKey []byte) (*subtle.AESGCMHKDF, error) {
-	return subtle.NewAESGCMHKDF(dataKey, "SHA256", dataKeySize, streamSegment, 0)
-}
-
-// writeStream writes a header, and then encrypts what fill writes.
-func writeStream(w io.Writer, h streamHeader, dataKey []byte, fill func(io.Writer) error) error {
-	cipher, err := streamCipher(dataKey)
-	if err != nil {
-		return err
-	}
-	if _, err := io.WriteString(w, h.line()); err != nil {
-		return err
-	}
-	sealed, err := cipher.NewEncryptingWriter(w, []byte(h.format))
-	if err != nil {
-		return err
-	}
-	if err := fill(sealed); err != nil {
-		return err // without Close, which would mark what was written as complete
-	}
-	return sealed.Close()
-}
-
-// encryptStream writes what fill writes as a stream, under a new data key.
-func encryptStream(ctx context.Context, to *output, key streamKey, fill func(io.Writer) error) error {
+// encryptStream writes plaintext as a stream, under a new data key.
+func encryptStream(ctx context.Context, to *output, plaintext io.Reader, key stream.Key) error {
 	return to.stream(true, func(w io.Writer) error {
-		h, dataKey, err := key.generate(ctx)
+		encrypted, err := stream.NewWriter(ctx, w, key)
 		if err != nil {
 			return err
 		}
-		if h.binding == bindRSA {
-			to.c.Note("warning: " + cli.Printable(key.name) + " is an RSA key, so anyone with its public key can make a " +
+		if _, err := io.Copy(encrypted, plaintext); err != nil {
+			return err // without Close, which would mark what was written as complete
+		}
+		if err := encrypted.Close(); err != nil {
+			return err
+		}
+
+		if encrypted.Forgeable() {
+			to.c.Note("warning: " + cli.Printable(key.Name) + " is an RSA key, so anyone with its public key can make a " +
 				"stream that decrypts; to detect forgeries, use an AES key, or also sign the stream")
 		}
-		return writeStream(w, h, dataKey, fill)
+		return nil
 	})
 }
 
-// decryptSegments writes the plaintext of the segments that follow the header h.
-func decryptSegments(w io.Writer, segments io.Reader, h streamHeader, dataKey []byte) error {
-	cipher, err := streamCipher(dataKey)
+// decryptStream writes the plaintext of the input. What has gone into a pipe cannot be taken back, so for a pipe a file
+// is first checked to its end.
+func decryptStream(ctx context.Context, to *output, in *cli.Input, key stream.Key) error {
+	isOld := isOldStream(in)
+	rewind := in.Mark()
+	checkFirst := rewind != nil && !to.canDiscard()
+	firstPass := "decrypting"
+	if checkFirst {
+		firstPass = "checking"
+	}
+
+	plaintext, err := stream.NewReader(ctx, in.Stream(ctx, firstPass), key)
 	if err != nil {
 		return err
 	}
-	source := &watchedReader{r: segments}
-	opened, err := cipher.NewDecryptingReader(source, []byte(h.format))
-	if err == nil {
-		plain := &watchedReader{r: opened}
-		if _, err := io.Copy(w, plain); plain.err == nil {
-			return err // nil, or that of w
-		}
+	if isOld {
+		warnOfOldStream(to.c)
 	}
-	if source.err != nil {
-		return source.err
-	}
-	return errStreamDamaged
-}
 
-// decryptStream writes the plaintext of the input after its header. What has gone into a pipe cannot be taken back,
-// so for a pipe a file is first checked to its end.
-func decryptStream(ctx context.Context, to *output, in *cli.Input, h streamHeader, dataKey []byte) error {
 	return to.stream(false, func(w io.Writer) error {
-		if back := in.Mark(); back != nil && !to.canDiscard() {
-			if err := decryptSegments(io.Discard, in.Stream(ctx, "checking"), h, dataKey); err != nil {
+		if checkFirst {
+			if _, err := io.Copy(io.Discard, plaintext); err != nil {
 				return err
 			}
-			if err := back(); err != nil {
+			if err := rewind(); err != nil {
+				return err
+			}
+			if err := plaintext.Reset(in.Stream(ctx, "decrypting")); err != nil {
 				return err
 			}
 		}
-		return decryptSegments(w, in.Stream(ctx, "decrypting"), h, dataKey)
+
+		_, err := io.Copy(w, plaintext)
+		return err
 	})
 }
 
-// rewrapStream copies the input after its header, behind a header with the data key's new ciphertext.
-func rewrapStream(ctx context.Context, to *output, in *cli.Input, h streamHeader, key streamKey) error {
-	h, err := key.rewrap(ctx, h)
+// rewrapStream copies the input with a new ciphertext of its data key.
+func rewrapStream(ctx context.Context, to *output, in *cli.Input, key stream.Key) error {
+	isOld := isOldStream(in)
+	rewrapped, err := stream.Rewrap(ctx, in.Stream(ctx, "copying"), key)
 	if err != nil {
 		return err
 	}
+	if isOld {
+		warnOfOldStream(to.c)
+	}
+
 	return to.stream(true, func(w io.Writer) error {
-		_, err := io.Copy(w, io.MultiReader(strings.NewReader(h.line()), in.Stream(ctx, "copying")))
+		_, err := io.Copy(w, rewrapped)
 		return err
 	})
 }
 
-// upgradeStream decrypts the input after its header, and encrypts it again in the current format.
-func upgradeStream(ctx context.Context, to *output, in *cli.Input, h streamHeader, key streamKey) error {
-	dataKey, err := key.open(ctx, h)
+// upgradeStream decrypts the input, and encrypts it again in the current format.
+func upgradeStream(ctx context.Context, to *output, in *cli.Input, key stream.Key) error {
+	plaintext, err := stream.NewReader(ctx, in.Stream(ctx, "upgrading"), key)
 	if err != nil {
 		return err
 	}
-	return encryptStream(ctx, to, key, func(w io.Writer) error { return decryptSegments(w, in.Stream(ctx, "upgrading"), h, dataKey) })
+	return encryptStream(ctx, to, plaintext, key)
 }
 
-// watchedReader keeps a reader's error, to tell a failed read from a failed check or write.
-type watchedReader struct {
-	r   io.Reader
-	err error
-}
-
-func (w *watchedReader) Read(b []byte) (int, error) {
-	n, err := w.r.Read(b)
-	if err != nil && err != io.EOF {
-		w.err = err
+// withStreamHints adds the next step to an error of package stream.
+func withStreamHints(err error) error {
+	switch {
+	case errors.Is(err, stream.ErrDamaged):
+		return cli.WithHints(err, "discard any output, and use another copy of the encrypted file")
+	case errors.Is(err, stream.ErrConverted):
+		return cli.WithHints(err, "PowerShell's > and text-mode transfers cause this; "+
+			"write streams with --out, and transfer them in binary mode")
+	case errors.Is(err, stream.ErrForged):
+		return cli.WithHints(err, "use another copy, and find out who could write to this file")
+	case errors.Is(err, stream.ErrVersion1):
+		return cli.WithHints(err, "if you trust this file, convert it with: "+
+			"signet rewrap KEY FILE --upgrade-stream --"+minStreamName+" 1 --out NEW")
 	}
-	return n, err
+	return err
 }

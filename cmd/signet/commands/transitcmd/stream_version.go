@@ -1,11 +1,10 @@
 package transitcmd
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/stream"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -13,9 +12,6 @@ const (
 	minStreamName     = "min-stream-version"
 	minStreamVariable = "SIGNET_MIN_STREAM_VERSION"
 )
-
-var errStreamTooOld = cli.WithHints(errors.New("the stream has version 1, which can be forged, and the minimum stream version is 2"),
-	"if you trust this file, convert it with: signet rewrap KEY FILE --upgrade-stream --"+minStreamName+" 1 --out NEW")
 
 func minStreamFlag(cmd *cobra.Command) {
 	cli.AddNonEmptyFlag(cmd, minStreamName, "reject streams below this `version`: 1 or 2 (default: "+minStreamVariable+", or 1)")
@@ -33,9 +29,10 @@ func acceptsStreamV1(cmd *cobra.Command) (bool, error) {
 	return version != "2", nil
 }
 
-func warnOfOldStream(c *cli.Env, h *streamHeader) {
-	if h.format == streamV1 {
-		c.Note("warning: this stream has version 1, which can be forged; " +
-			"if you trust it, convert it with 'signet rewrap --upgrade-stream', and then set " + minStreamVariable + "=2")
-	}
+// isOldStream reports whether the unread input is a stream of version 1.
+func isOldStream(in *cli.Input) bool { return in.HasPrefix(stream.Prefix + "v1 ") }
+
+func warnOfOldStream(c *cli.Env) {
+	c.Note("warning: this stream has version 1, which can be forged; " +
+		"if you trust it, convert it with 'signet rewrap --upgrade-stream', and then set " + minStreamVariable + "=2")
 }
