@@ -355,6 +355,7 @@ func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 		return zero, err
 	}
 	c.warnAll(env.Warnings, env.WarningSubcodes...)
+	c.logIgnoredFields(ctx, cl.path, env.Warnings)
 	if env.Data == nil {
 		return zero, cl.badResponse("missing data")
 	}

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -74,7 +75,10 @@ type Config struct {
 	// HTTP/2 connection, and so do all calls if Retry.Attempts is 1.
 	IdleConnections int
 	// Warn is called for each warning in a response, for example when a key to be created already
-	// exists. New also calls it for a damaged certificate in the TLS settings. If it is nil, warnings are dropped.
+	// exists. New also calls it for a damaged certificate in the TLS settings.
+	//
+	// If both Warn and WarnCoded are nil, warnings are dropped, with one exception. The first time that the server
+	// ignores a context, and the first time that it ignores associated data, the client logs that with log/slog.
 	Warn func(warning string)
 	// WarnCoded, if it is set, is called instead of Warn. It also gets the warning's subcode, which is
 	// empty for most warnings, and for all warnings of a server before 0.6.0.
@@ -127,6 +131,8 @@ type Client struct {
 
 	coalescer *coalescer // nil if calls never share a request
 	profiles  profileLimits
+
+	loggedFields sync.Map // the set of field names that logIgnoredFields has logged
 }
 
 // New returns a client. It reads the TLS files but opens no connection. On failure, the error is

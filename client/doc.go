@@ -13,6 +13,8 @@
 // Requests and responses are types of package [wire]. These are the main entry points:
 //
 //   - [Client.Transit] manages keys, and signs, verifies, encrypts, and decrypts with them.
+//   - [Transit.EncryptAll], [Transit.DecryptAll], [Transit.RewrapAll], and [Transit.HMACAll] process many values, such
+//     as a database column. The subpackage stream encrypts files of any size.
 //   - [Transit.Signer] returns a crypto.Signer for crypto/x509 and crypto/tls.
 //   - [Transit.KeySet] signs the JWTs that your service builds, and serves their JWKS. The subpackages golangjwt and
 //     gojose connect it to those libraries.
@@ -37,5 +39,6 @@
 // # Tracing
 //
 // [Config.WrapTransport] adds tracing or metrics to each request, and [OnRequestID] gives you the ID of a call's audit
-// record. The client itself never logs. It also never follows a redirect, or sends a token to another host unencrypted.
+// record. The client itself logs only an ignored context or associated data, as [Config.Warn] describes. It never
+// follows a redirect, or sends a token to another host unencrypted.
 package client

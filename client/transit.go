@@ -137,6 +137,9 @@ func (t Transit) Encrypt(ctx context.Context, key string, req wire.EncryptReques
 
 // EncryptBatch encrypts the items in req.BatchInput. It returns one result per item, in order, each
 // with its own error.
+//
+// The returned error is nil even if every item failed, and a failed item's ciphertext is empty. Prefer
+// [Transit.EncryptAll], which returns an error if any value fails.
 func (t Transit) EncryptBatch(ctx context.Context, key string, req wire.EncryptRequest) ([]wire.EncryptResult, error) {
 	return batch[wire.EncryptResult](ctx, t, req, len(req.BatchInput), "encrypt", key)
 }
@@ -153,7 +156,11 @@ func (t Transit) Decrypt(ctx context.Context, key string, req wire.DecryptReques
 	return out.Plaintext.Value()
 }
 
-// DecryptBatch decrypts the items in req.BatchInput.
+// DecryptBatch decrypts the items in req.BatchInput. It returns one result per item, in order, each
+// with its own error.
+//
+// The returned error is nil even if every item failed, and a failed item's plaintext is empty. Prefer
+// [Transit.DecryptAll], which returns an error if any value fails.
 func (t Transit) DecryptBatch(ctx context.Context, key string, req wire.DecryptRequest) ([]wire.DecryptResult, error) {
 	return batch[wire.DecryptResult](ctx, t, req, len(req.BatchInput), "decrypt", key)
 }

@@ -18,6 +18,9 @@ func (t Transit) HMAC(ctx context.Context, key string, req wire.HMACRequest) (st
 
 // HMACBatch computes an HMAC for each item in req.BatchInput. It returns one result per item, in
 // order, each with its own error.
+//
+// The returned error is nil even if every item failed, and a failed item's HMAC is empty. Prefer
+// [Transit.HMACAll], which returns an error if any value fails.
 func (t Transit) HMACBatch(ctx context.Context, key string, req wire.HMACRequest) ([]wire.HMACResult, error) {
 	return batch[wire.HMACResult](ctx, t, req, len(req.BatchInput), "hmac", key)
 }

@@ -18,6 +18,9 @@ func (t Transit) Rewrap(ctx context.Context, key string, req wire.RewrapRequest)
 
 // RewrapBatch re-encrypts the items in req.BatchInput. It returns one result per item, in order,
 // each with its own error.
+//
+// The returned error is nil even if every item failed, and a failed item's ciphertext is empty. Prefer
+// [Transit.RewrapAll], which returns an error if any value fails.
 func (t Transit) RewrapBatch(ctx context.Context, key string, req wire.RewrapRequest) ([]wire.EncryptResult, error) {
 	return batch[wire.EncryptResult](ctx, t, req, len(req.BatchInput), "rewrap", key)
 }
