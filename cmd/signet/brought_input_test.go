@@ -137,6 +137,18 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		{"decrypt box -", "\x80\x81", 1, "a ciphertext is text"},
 		{"verify web - --signature-file INPUT", "{\n\"signature\": \"vault:v1:a+/A\"\n}", 0, "valid"},
 
+		// A value in a document with other data.
+		{"rewrap box -", `{"key":"vault:v1:a+/A","data":"canary"}`, 1, "other data besides the ciphertext"},
+		{"rewrap box -", "A=canary\nB=vault:v1:a+/A\n", 1, "other data besides the ciphertext"},
+		{"rewrap box -", utf16, 0, "vault:v2:"},
+		{"decrypt box -", `{"key":"vault:v1:a+/A","data":"canary"}`, 0, "ignored the rest"},
+		{"verify web - --signature-file INPUT", "file: canary\nsig: vault:v1:a+/A\n", 0, "ignored the rest"},
+		{"verify web - --signature-file INPUT", `{"signature":"` + strings.Repeat("x", 86) + `","a":1}`, 1, "ignored the rest"},
+		{"verify web - --hmac canary~vault:v1:a+/A", "", 0, "ignored the rest"},
+		{"jwt decode", `{"jwt":"eyJhbGciOiJFUzI1NiJ9.e30.AAAA","data":"canary"}`, 0, "ignored the rest"},
+		{"audit search --jti -", `{"jwt":"eyJhbGciOiJFUzI1NiJ9.e30.AAAA","data":"canary"}`, 2, "ignored the rest"},
+		{"unwrap", `{"token":"` + someWrappingToken + `","data":"canary"}`, 0, "ignored the rest"},
+
 		// The wrong file.
 		{"key import web - --type ed25519", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 2, "--public"},
 		{"key import web - --type ed25519 --public", "-----BEGIN CERTIFICATE-----\n", 2, "openssl x509 -pubkey"},

@@ -36,6 +36,11 @@ func (in *Input) readText(limit int64) ([]byte, error) {
 	return text, nil
 }
 
+// WarnOfOtherData says that a command picked one value, such as a "ciphertext", out of a larger document.
+func (c *Env) WarnOfOtherData(kind string) {
+	c.Note("warning: read only the " + kind + ", and ignored the rest of the input")
+}
+
 // ReadPasted is like ReadText, but also removes what [savedtext.Pasted] does.
 func (c *Env) ReadPasted(name string, limit int64) ([]byte, error) {
 	text, err := c.ReadText(name, limit)

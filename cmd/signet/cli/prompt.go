@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/internal/otherdata"
 	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
 )
 
@@ -92,6 +93,11 @@ func (c *Env) PipedSecrets(kind string) ([]client.Secret, error) {
 	}
 	if len(out) == 0 {
 		return nil, noSecretError{UsageError("no "+kind+" on stdin", "type it at a terminal, or pipe it in")}
+	}
+
+	// Shares have their own warning for a skipped line, in secretOn.
+	if kind != "share" && len(out) == 1 && otherdata.BesideCredential(string(raw), out[0].Reveal()) {
+		c.WarnOfOtherData(kind)
 	}
 	return out, nil
 }

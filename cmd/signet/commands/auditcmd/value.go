@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/signedfile"
+	"github.com/signet-kms/signet/cmd/signet/internal/otherdata"
 )
 
 const maxTokenFile = 1 << 20
@@ -22,6 +23,9 @@ func readJTI(c *cli.Env) (string, error) {
 	text, err := c.ReadText("-", maxTokenFile)
 	if err != nil {
 		return "", err
+	}
+	if otherdata.BesideCredential(string(text), savedtext.JWT(string(text))) {
+		c.WarnOfOtherData("token")
 	}
 	return jtiOf(string(text))
 }

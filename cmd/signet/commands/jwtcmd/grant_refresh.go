@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/otherdata"
 )
 
 const refreshAgainHint = "run the command again immediately with the same refresh token, " +
@@ -112,6 +113,9 @@ func readRefreshToken(ctx context.Context, c *cli.Env) (client.Secret, error) {
 	case strings.HasPrefix(found[0], codePrefix):
 		return client.Secret{}, cli.UsageError("this is "+DescribeGrantToken(found[0]), "")
 	default:
+		if otherdata.BesideCredential(text, found[0]) {
+			c.WarnOfOtherData("refresh token")
+		}
 		return wire.SecretOf(found[0]), nil
 	}
 }

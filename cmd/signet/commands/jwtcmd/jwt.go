@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/otherdata"
 )
 
 // maxTokenInput limits the size of a token read from a file or stdin, in bytes.
@@ -85,6 +86,9 @@ func readTokenText(c *cli.Env, args []string, at int) (token, text string, err e
 		return token, text, nil
 	}
 	token, err = tokenIn(text)
+	if err == nil && otherdata.BesideCredential(text, token) {
+		c.WarnOfOtherData("token")
+	}
 	return token, text, err
 }
 

@@ -3,12 +3,10 @@ package transitcmd
 import (
 	"context"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/stream"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -90,9 +88,12 @@ then set --min-stream-version 2.`,
 			return result{}, withStreamHints(decryptStream(ctx, to, in, k))
 		}
 
-		ciphertext, err := readCiphertext(cmd, in)
+		ciphertext, hasOtherData, err := readCiphertext(cmd, in)
 		if err != nil {
 			return result{}, err
+		}
+		if hasOtherData {
+			c.WarnOfOtherData("ciphertext")
 		}
 
 		req.Ciphertext = ciphertext
@@ -111,6 +112,9 @@ func newRewrapCommand(c *cli.Env) *cobra.Command {
 with the latest version of the key. The plaintext never leaves the server. For a
 stream, only the data key is re-encrypted, and the rest is copied without being
 checked.
+
+The command rejects a document that has other data besides the ciphertext, such
+as a SOPS or .env file, because the result couldn't replace that document.
 
 With --upgrade-stream, a version 1 stream is decrypted locally and encrypted
 again as version 2, which requires permission to decrypt and to encrypt. Other
@@ -139,25 +143,16 @@ input is rewrapped as usual.`,
 			return result{}, withStreamHints(rewrapStream(ctx, to, in, k))
 		}
 
-		ciphertext, err := readCiphertext(cmd, in)
+		ciphertext, hasOtherData, err := readCiphertext(cmd, in)
 		if err != nil {
 			return result{}, err
+		}
+		if hasOtherData {
+			return result{}, errRewrapsDocument
 		}
 
 		req.Ciphertext = ciphertext
 		out, err := t.Rewrap(ctx, key, req)
 		return to.save(result{value: out, table: cli.Line(cli.Printable(out.Ciphertext))}, err)
 	})
-}
-
-// readCiphertext returns the ciphertext in an input that doesn't begin like a stream.
-func readCiphertext(cmd *cobra.Command, in *cli.Input) (string, error) {
-	input, err := in.ReadAtMost(maxCiphertext)
-	if err != nil {
-		return "", err
-	}
-	if text, _ := savedtext.Decode(input[:min(len(input), 2*len(stream.Prefix)+2)&^1]); strings.HasPrefix(string(text), stream.Prefix) {
-		return "", withStreamHints(stream.ErrConverted)
-	}
-	return ciphertextIn(cmd, input)
 }

@@ -73,12 +73,18 @@ func IsSignature(raw []byte) bool {
 // signatureField matches the signature in a cosign bundle, or in the JSON output of signet sign.
 var signatureField = regexp.MustCompile(`"(?:base64S|s)ignature"\s*:\s*"([\w+/=-]+)"`)
 
+// signatureIn returns the value of the only signatureField in text, and otherwise all of text.
+func signatureIn(text string) string {
+	if found := signatureField.FindAllStringSubmatch(text, 2); len(found) == 1 {
+		return found[0][1]
+	}
+	return text
+}
+
 // Base64Signature returns the signature in text, or nil. It accepts both base64 alphabets, with or without padding
 // and line breaks.
 func Base64Signature(text string) []byte {
-	if found := signatureField.FindAllStringSubmatch(text, 2); len(found) == 1 {
-		text = found[0][1]
-	}
+	text = signatureIn(text)
 	text = strings.Trim(strings.Join(strings.Fields(savedtext.Plain(text)), ""), `"'=`)
 	raw, err := base64.RawStdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(text))
 	if isHex := strings.Trim(text, "0123456789abcdefABCDEF") == ""; err != nil || isHex || !IsSignature(raw) {

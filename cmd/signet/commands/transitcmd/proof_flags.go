@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/signedfile"
+	"github.com/signet-kms/signet/cmd/signet/internal/otherdata"
 )
 
 // A proof is the signature or HMAC to verify: the value of --NAME, or the content of --NAME-file.
@@ -20,6 +21,8 @@ type proof struct {
 
 	mayBePlain bool
 	plain      []byte // the signature, if it came without a version prefix
+
+	hasOtherData bool // the value was picked out of a larger document
 }
 
 // proofFlags adds --NAME and --NAME-file to cmd, for the output of the command madeBy.
@@ -92,5 +95,7 @@ func (p *proof) set(text string) (err error) {
 	if p.mayBePlain {
 		p.plain = Base64Signature(*p.value)
 	}
+
+	p.hasOtherData = otherdata.BesideResult(text, signatureIn(*p.value))
 	return err
 }

@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/stream"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/otherdata"
 )
 
 // versionedValue matches a whole ciphertext, signature or HMAC in a table, JSON or YAML.
@@ -30,14 +32,42 @@ func soleValue(text, kind string) (string, error) {
 	return text, nil
 }
 
-// ciphertextIn returns the ciphertext in the input of cmd.
-func ciphertextIn(cmd *cobra.Command, input []byte) (string, error) {
-	text, err := savedtext.Decode(input)
+var errRewrapsDocument = cli.WithHints(
+	errors.New("can't rewrap the input, because it has other data besides the ciphertext, which the result would lose"),
+	"pass only the value that begins with vault:v, and put the result in its place in your document",
+	"for a SOPS file, run: sops rotate -i FILE")
+
+// readCiphertext returns the ciphertext in an input that doesn't begin like a stream, and reports whether the input has
+// other data too.
+func readCiphertext(cmd *cobra.Command, in *cli.Input) (ciphertext string, hasOtherData bool, err error) {
+	input, err := in.ReadAtMost(maxCiphertext)
 	if err != nil {
-		return "", cli.WithHints(err, "a ciphertext is text that begins with vault:v")
+		return "", false, err
 	}
-	if len(bytes.TrimSpace(text)) == 0 {
-		return "", cli.Usage(cmd, "there is no ciphertext in the input")
+	if isConvertedStream(input) {
+		return "", false, withStreamHints(stream.ErrConverted)
 	}
-	return soleValue(string(text), "ciphertext")
+
+	decoded, err := savedtext.Decode(input)
+	if err != nil {
+		return "", false, cli.WithHints(err, "a ciphertext is text that begins with vault:v")
+	}
+	text := string(bytes.TrimSpace(decoded))
+	if text == "" {
+		return "", false, cli.Usage(cmd, "there is no ciphertext in the input")
+	}
+
+	ciphertext, err = soleValue(text, "ciphertext")
+	if err != nil {
+		return "", false, err
+	}
+	return ciphertext, ciphertext != text && otherdata.BesideResult(text, ciphertext), nil
+}
+
+// isConvertedStream reports whether input is a stream that was saved as UTF-16, or with a byte order mark.
+func isConvertedStream(input []byte) bool {
+	const prefixInUTF16 = 2 + 2*len(stream.Prefix)
+
+	start, _ := savedtext.Decode(input[:min(len(input), prefixInUTF16)&^1])
+	return bytes.HasPrefix(start, []byte(stream.Prefix))
 }

@@ -129,6 +129,9 @@ against the current version unless you pass --key-version.`,
 		if err := proof.readFile(c); err != nil {
 			return result{}, err
 		}
+		if proof.hasOtherData {
+			c.WarnOfOtherData(proof.name)
+		}
 		doubt, err := proof.addVersion(ctx, t, key, int(version.Value), req.MarshalingAlgorithm)
 		if err != nil {
 			return result{}, err
