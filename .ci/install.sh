@@ -24,7 +24,18 @@ conda() {
 	micromamba create --yes --quiet --prefix "$dir/$1" --override-channels --channel conda-forge "${@:2}"
 }
 
+# need_postgresql queues PostgreSQL. The tests start their own server, so this first keeps the package from creating and
+# starting a system cluster. postgresql-common contains only the setting and its tools.
+need_postgresql() {
+	! compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || return 0
+	need pg_conftool postgresql-common
+	install_queued
+	pg_conftool /etc/postgresql-common/createcluster.conf set create_main_cluster false
+	packages+=(postgresql)
+}
+
 install_debian_packages() {
+	need_postgresql
 	need strace strace
 	need sudo sudo
 	need script bsdutils
@@ -91,6 +102,7 @@ install_debian_packages() {
 		packages+=(python3 python3-jwt python3-jwcrypto python3-authlib)
 	/usr/bin/python3 -c 'import requests' >/dev/null 2>&1 || packages+=(python3-requests)
 	/usr/bin/python3 -c 'import hvac' >/dev/null 2>&1 || packages+=(python3-hvac)
+	/usr/bin/python3 -c 'import psycopg2' >/dev/null 2>&1 || packages+=(python3-psycopg2)
 	[[ -e /usr/include/stdlib.h ]] || packages+=(gcc libc6-dev)
 	install_queued
 }

@@ -175,7 +175,7 @@ verdict() {
 # and gets its build flags. These modules hold dependencies that signet must not have.
 each_nested() {
 	local module modules=(test/interop/tinkold test/interop/jwt/go test/interop/tlogjudges test/interop/vaultclient 'test/interop/vaultclient -tags=openbao')
-	modules+=(cmd/internal/deviceserver cmd/signet-kube cmd/signet-seal-cloud)
+	modules+=(cmd/internal/deviceserver cmd/signet-kube cmd/signet-seal-cloud docs/examples/database-column)
 	CGO_ENABLED=1 attempt "$1 cmd/signet-seal-pkcs11" in_directory "$2" cmd/signet-seal-pkcs11
 	# These take a minute to compile.
 	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(test/interop/vaultsdk 'test/interop/vaultsdk -tags=openbao')
