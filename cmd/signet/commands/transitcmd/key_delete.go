@@ -54,7 +54,7 @@ asks you to confirm.`,
 		err := confirmer.After(check).Ask(ctx, args[0], func() string {
 			return "this disables the key " + cli.Printable(args[0]) + " now, and destroys it after the grace period " +
 				"unless you undelete it" + lossOfKey + devicecmd.Remains(deviceOfKey(ctx, t, args[0])) +
-				keyLastUse(ctx, c, cmd, args[0])
+				keyLastUse(ctx, c, cmd, args[0], usageTimeout)
 		})
 		if err != nil {
 			return err
@@ -98,7 +98,7 @@ func destroyKey(ctx context.Context, c *cli.Env, cmd *cobra.Command, t client.Tr
 		}
 		effect := "this permanently destroys the key " + cli.Printable(name) + " with all of its versions" + lossOfKey
 		effect += devicecmd.Remains(deviceOfKey(ctx, t, name))
-		if err := c.Confirm(ctx, effect+keyLastUse(ctx, c, cmd, name), name); err != nil {
+		if err := c.Confirm(ctx, effect+keyLastUse(ctx, c, cmd, name, erasureTimeout), name); err != nil {
 			return err
 		}
 	}
@@ -147,7 +147,7 @@ recent requests.`,
 			return fmt.Sprintf("this permanently erases all versions of the key %s below version %d\n"+
 				"after that, Signet can never decrypt or verify anything that they encrypted or signed",
 				cli.Printable(name), *from) + devicecmd.Remains(deviceOfVersion(ctx, t, name, *from-1)) +
-				versionsLastUse(ctx, c, cmd, name, 1, *from-1)
+				versionsLastUse(ctx, c, cmd, name, 1, *from-1, erasureTimeout)
 		})
 		if err != nil {
 			return wire.KeyData{}, err

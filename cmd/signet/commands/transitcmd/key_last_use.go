@@ -17,15 +17,19 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// usageTimeout limits how long a prompt waits for the audit log. The user may be responding to a leak.
-const usageTimeout = 10 * time.Second
+// These limit how long a prompt waits for the audit log. The user may be responding to a leak, but erasing is never
+// urgent, and tends to follow a rewrap that has left many records to count.
+const (
+	usageTimeout   = 10 * time.Second
+	erasureTimeout = time.Minute
+)
 
 // maxWarnedVersions keeps a prompt on one screen.
 const maxWarnedVersions = 10
 
 // keyLastUse returns the lines of a prompt that say whether clients still need a key.
-func keyLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name string) string {
-	return lastUse(ctx, c, cmd, name, keyusage.ByKey, func(key wire.AuditKey) (wire.KeyUsage, []string) {
+func keyLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name string, limit time.Duration) string {
+	return lastUse(ctx, c, cmd, name, keyusage.ByKey, limit, func(key wire.AuditKey) (wire.KeyUsage, []string) {
 		if text := cli.RejectionWarning("the key", key.Usage); text != "" {
 			return key.Usage, []string{text}
 		}
@@ -34,8 +38,10 @@ func keyLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name string
 }
 
 // versionsLastUse is like keyLastUse for the versions from first to last.
-func versionsLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name string, first, last int) string {
-	return lastUse(ctx, c, cmd, name, keyusage.ByVersion, func(key wire.AuditKey) (wire.KeyUsage, []string) {
+func versionsLastUse(
+	ctx context.Context, c *cli.Env, cmd *cobra.Command, name string, first, last int, limit time.Duration,
+) string {
+	return lastUse(ctx, c, cmd, name, keyusage.ByVersion, limit, func(key wire.AuditKey) (wire.KeyUsage, []string) {
 		versions := slices.DeleteFunc(key.Versions, func(v wire.AuditKeyVersion) bool {
 			return v.Version < first || v.Version > last
 		})
@@ -45,13 +51,13 @@ func versionsLastUse(ctx context.Context, c *cli.Env, cmd *cobra.Command, name s
 
 // lastUse never fails, because a user who can't read the audit log must still be able to confirm.
 func lastUse(
-	ctx context.Context, c *cli.Env, cmd *cobra.Command, name, detail string,
+	ctx context.Context, c *cli.Env, cmd *cobra.Command, name, detail string, limit time.Duration,
 	pick func(wire.AuditKey) (usage wire.KeyUsage, warnings []string),
 ) string {
 	const reminder = "\n" + cli.IdleIsNotUnneeded
 
 	path := cli.KeyPath{Mount: cmd.Flag("mount").Value.String(), Name: name}
-	inventory, whyNot := countUsage(ctx, c, path, detail, usageTimeout)
+	inventory, whyNot := countUsage(ctx, c, path, detail, limit)
 	if whyNot != "" {
 		return "\nlast use: unknown, because " + cli.Printable(strings.TrimSpace(whyNot)) + reminder
 	}

@@ -62,8 +62,13 @@ these states.`,
 				effect = "this permanently marks " + subject + " as compromised\n" + staysDestroyed
 			}
 			effect += devicecmd.Remains(deviceOfVersion(ctx, t, args[0], int(version)))
+
+			limit := usageTimeout
+			if state == wire.StateDestroyed {
+				limit = erasureTimeout
+			}
 			return effect + currentVersionWarning(ctx, t, args[0], int(version)) +
-				versionsLastUse(ctx, c, cmd, args[0], int(version), int(version))
+				versionsLastUse(ctx, c, cmd, args[0], int(version), int(version), limit)
 		})
 		if err != nil {
 			return err

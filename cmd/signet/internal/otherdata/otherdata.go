@@ -27,7 +27,6 @@ var (
 		`\b(?i:ciphertext|signature|hmac)\b`,
 		field("key_version", `[\d.]+`),
 		field("public_?key", `[\w+/]{43}=`),
-		field("plaintext", `[\w+/]{22}==|[\w+/]{43}=|[\w+/]{86}==`), // a data key, which the ciphertext contains too
 		field("data|batch_results|reference", ""),
 
 		// Warnings are in the file if stderr was redirected too.
@@ -47,19 +46,32 @@ var (
 		`(?m)^warnings:(?:\n[- ] .*)+`,
 	)
 
-	// envelopeData tells a response from a user's record that happens to have a field such as request_id.
-	envelopeData = regexp.MustCompile(`\bdata["']?\s*:\s*[{\n]`)
+	// envelopeMark tells a response from a user's record that happens to have a field such as request_id.
+	envelopeMark = anyOf(field("renewable", "[Ff]alse"))
+
+	// dataKeyField matches the plaintext that datakey prints with key_version. Its ciphertext contains it too.
+	dataKeyField = anyOf(field("plaintext", `[\w+/]{22}==|[\w+/]{43}=|[\w+/]{86}==`))
+
+	// httpHeaders matches what curl -i prints before a body.
+	httpHeaders = regexp.MustCompile(`^(?:HTTP/[\d.]+ \d{3}.*\n(?:[\w-]+:.*\n)*\s*)+`)
+
+	// assignment matches a line of a .env file, even if its variable has the name of a result.
+	assignment = regexp.MustCompile(`\b(?i:ciphertext|signature|hmac)\s*=`)
 )
 
 // BesideResult reports whether text has other data besides value, which is a ciphertext, a signature, or an HMAC. A
 // wrong "no" would lose data, so every name and value that isn't known counts, even a comment or a variable's name.
 func BesideResult(text, value string) bool {
 	rest := without(text, value)
-	if len(rest) > maxRest {
+	if len(rest) > maxRest || assignment.MatchString(rest) {
 		return true
 	}
 
-	if envelopeData.MatchString(rest) {
+	rest = httpHeaders.ReplaceAllString(rest, "")
+	if strings.Contains(rest, "key_version") {
+		rest = dataKeyField.ReplaceAllString(rest, " ")
+	}
+	if envelopeMark.MatchString(rest) {
 		rest = envelopeFields.ReplaceAllString(rest, " ")
 	}
 	rest = resultFields.ReplaceAllString(rest, " ")

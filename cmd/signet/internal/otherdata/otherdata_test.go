@@ -27,6 +27,7 @@ func TestSavedResultsHaveNoOtherData(t *testing.T) {
 		"fenced":           "```text\n@\n```\n",
 		"in a mail":        "> @\n",
 		"labeled":          "Ciphertext: @",
+		"curl -i":          "HTTP/1.1 100 Continue\n\nHTTP/2 200\ncontent-length: 9\n\n" + `{"data":{"ciphertext":"@"}}`,
 		"Signet's JSON":    "{\n  \"ciphertext\": \"@\",\n  \"key_version\": 12\n}\n",
 		"Signet's warning": "signet: warning: Endpoint ignored context\n@\n",
 		"data key":         "ciphertext  @\nkey_version  1\nplaintext  " + strings.Repeat("A", 43) + "=\n",
@@ -45,6 +46,9 @@ func TestDocumentsHaveOtherData(t *testing.T) {
 	checkAll(t, BesideResult, true, map[string]string{
 		"SOPS":               "password: ENC[AES256_GCM,data:eA==]\nsops:\n  hc_vault:\n  - enc: @\n",
 		"one variable":       "DB_PASSWORD=@\n",
+		"variable's name":    "CIPHERTEXT=@\n",
+		"second value":       `{"ciphertext": "@", "plaintext": "` + strings.Repeat("A", 43) + `="}`,
+		"own warnings":       "data:\n  ciphertext: @\nwarnings:\n- allergic to penicillin\n",
 		"comment":            "# context: acme\n@\n",
 		"CSV":                "1,@\n",
 		"record with data":   `{"ciphertext": "@", "data": "only copy"}`,
