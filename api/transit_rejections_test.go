@@ -34,7 +34,7 @@ func TestRejectedRequestRecordsItsVersion(t *testing.T) {
 		{"decrypt/box", `{"ciphertext":"vault:v%d:AAAA"}`, true},
 		{"decrypt/box", `{"ciphertext":"vault:v%d:AAAA","context":"?"}`, true},
 		{"rewrap/box", `{"ciphertext":"vault:v%d:AAAA","key_version":4}`, true},
-		{"rewrap/box", `{"ciphertext":"vault:v4:AAAA","key_version":%d}`, true},
+		{"rewrap/box", `{"ciphertext":"vault:v%d:AAAA","key_version":3}`, true},
 		{"encrypt/box", `{"plaintext":"","key_version":%d}`, true},
 		{"hmac/box", `{"input":"","key_version":%d}`, true},
 		{"verify/box", `{"input":"","hmac":"vault:v%d:AAAA"}`, true},

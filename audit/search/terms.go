@@ -61,7 +61,8 @@ func (m *matcher) kidTerms() []audit.Term {
 
 	// These are all the records that can name a version without its kid.
 	return slices.Concat(terms, termsOf("type", audit.TypeChunk, audit.TypeIntent, audit.TypeOutcome),
-		operationTerms(operationRewrap), operationTerms("jwt/revoke"), operationTerms("jwt/revocation"))
+		operationTerms(operationRewrap), operationTerms("jwt/revoke"), operationTerms("jwt/revocation"),
+		[]audit.Term{{Field: "outcome", Value: audit.OutcomeRefused, Respelled: true}})
 }
 
 func (m *matcher) whoTerms() []audit.Term {

@@ -94,7 +94,7 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 // An invalid JWE gives ReasonUnknownKey or ReasonBadSignature. Errors are reserved for internal
 // failures, and errs.RateLimited for a public client whose request could not be recorded.
 func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *jose.Encrypted) (string, jose.Reason, error) {
-	from, err := i.findDecryptionVersion(c, e.Header.KID)
+	from, err := i.findDecryptionVersion(c, a, e.Header.KID)
 	if err != nil || from == nil {
 		c.NoteMissing()
 		return "", jose.ReasonUnknownKey, err
@@ -109,9 +109,7 @@ func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *
 	v := from.version
 	c.AcceptsWith(v)
 	c.Require(func(now *node.Call) error { return stillDecrypts(now, i.Name, decryptionKey{v.Name, from.alg}) })
-	a.Note("encrypted_key", v.Name)
-	a.Note("encrypted_kid", v.KID)
-	a.Note("encrypted_version", fmt.Sprint(v.Number))
+	noteEncryptionKey(a, v)
 	use, err := s.node.OpenKey(c, a.FurtherPass(gate.Right{Action: pass.Decrypt, Key: v.ID()}), pass.Decrypt, v.ID())
 	if err != nil {
 		return "", jose.ReasonNone, err
@@ -122,6 +120,12 @@ func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *
 		return "", jose.ReasonBadSignature, nil
 	}
 	return string(content), jose.ReasonNone, err
+}
+
+func noteEncryptionKey(a *gate.Admission, v *keystate.KeyVersion) {
+	a.Note("encrypted_key", v.Name)
+	a.Note("encrypted_kid", v.KID)
+	a.Note("encrypted_version", fmt.Sprint(v.Number))
 }
 
 // hintEncrypted warns a caller that sent a JWE where a signed token was expected.
@@ -228,7 +232,7 @@ type decryptionVersion struct {
 
 // findDecryptionVersion looks up kid among the transit keys that may decrypt for the caller. It
 // returns nil if no version matches, or if the matching version may not decrypt or has no private key.
-func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptionVersion, error) {
+func (i *IssuerView) findDecryptionVersion(c *node.Call, a *gate.Admission, kid string) (*decryptionVersion, error) {
 	v := c.View
 	keys, err := i.callersKeys(c)
 	if err != nil || kid == "" {
@@ -240,12 +244,20 @@ func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptio
 			continue
 		}
 		number, found := i.numberOf(v, k, kid)
-		if !found || number < k.MinDecryption || number < k.MinAvailable {
+		if !found || number < k.MinAvailable {
 			continue
 		}
 
 		version := v.Version(k.Mount, k.Name, number)
-		if version == nil || !version.State.Accepts() {
+		if version == nil {
+			continue
+		}
+
+		disabled := number < k.MinDecryption || version.State == keystate.Suspended
+		if disabled {
+			noteEncryptionKey(a, version) // so that the key's report shows that the version is still needed
+		}
+		if disabled || !version.State.Accepts() {
 			continue
 		}
 		hasPrivateKey := !version.PublicOnly() && version.Device == nil

@@ -3,7 +3,6 @@ package transit
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"strconv"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -14,17 +13,16 @@ import (
 // requestedVersion returns the version that an item asked for, given that the item failed with err. It returns 0 if
 // the item names no version, unless the default version caused the failure.
 //
-// A rewrap asks for two versions. The result is that of its ciphertext, unless the other one caused the failure.
+// A rewrap asks for two versions. The result is that of its ciphertext, because the stored data needs that one.
 func (it *Item) requestedVersion(k *keystate.Key, err error) int64 {
+	input := cmp.Or(it.Ciphertext, it.Signature, it.HMAC)
 	blamesVersion := errors.Is(err, errs.VersionTooOld) || errors.Is(err, errs.VersionTooNew) ||
 		errors.Is(err, errs.VersionState) || errors.Is(err, errs.EncryptionsSpent)
-	blamesInput := slices.Contains([]string{"ciphertext", "signature", "hmac"}, errs.Field(err))
-	if blamesVersion && !blamesInput {
-		return cmp.Or(it.Version, int64(k.SignerNumber()))
-	}
 
-	input := cmp.Or(it.Ciphertext, it.Signature, it.HMAC)
-	if input == "" {
+	switch {
+	case input == "" && blamesVersion:
+		return cmp.Or(it.Version, int64(k.SignerNumber()))
+	case input == "":
 		return it.Version
 	}
 

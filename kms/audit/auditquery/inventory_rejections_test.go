@@ -114,3 +114,22 @@ func TestRejectedItemSharesNoVersionWithItsBatch(t *testing.T) {
 	wantCount(n, "operation=transit/rewrap&key_version=4", 1, "")
 	wantCount(n, "operation=transit/rewrap&kid="+latest.KID, 1, "")
 }
+
+func TestSearchByKIDDoesNotMissARejectionOfATrimmedVersion(t *testing.T) {
+	t.Parallel()
+	n := inventoryNode(t)
+	key := keyWithDisabledVersions(n)
+	view := n.Core.Replica.View()
+	kid := view.Version(view.Mount("team/").UUID, "web", 1).KID
+
+	trim := wire.KeyTrimRequest{MinAvailableVersion: wire.IntOf(2)}
+	_, err := n.Transit.TrimKey(t.Context(), n.RootCall("team/keys/web/trim"), key, trim)
+	n.Succeeds(err)
+
+	old := []transit.Item{{Ciphertext: "vault:v1:AAAA"}}
+	if _, err := n.Transit.Decrypt(n.RootCall("team/decrypt/web"), key, old, false); err == nil {
+		t.Fatal("a trimmed version decrypts")
+	}
+
+	wantCount(n, "operation=transit/decrypt&kid="+kid, 0, "record no kid")
+}

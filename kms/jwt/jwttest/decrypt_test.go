@@ -363,7 +363,11 @@ func TestNestedTokensRespectKeyVersionState(t *testing.T) {
 		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(int(minimum))}); err != nil {
 			t.Fatal(err)
 		}
+		logged := len(n.AuditLog())
 		want(first, "unknown_key")
+		if record := string(n.AuditLog()[logged:]); !strings.Contains(record, `"encrypted_version":"1"`) {
+			t.Errorf("%s: the audit record doesn't name the disabled version: %s", name, record)
+		}
 		move(2, keystate.Compromised)
 		want(second, "unknown_key")
 		deletable := true
