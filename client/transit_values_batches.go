@@ -123,7 +123,7 @@ func (r *valuesRun) sendAll(ctx context.Context) error {
 		b := <-finished
 		running--
 		if err := r.collect(ctx, b); err != nil {
-			return fmt.Errorf("values %d to %d: %w", b.start, b.end-1, err)
+			return fmt.Errorf("the batch of indexes %d to %d: %w", b.start, b.end-1, err)
 		}
 	}
 	return nil

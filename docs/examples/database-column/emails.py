@@ -14,7 +14,7 @@ from typing import Any
 
 import hvac
 import psycopg2
-from hvac.exceptions import BadGateway, RateLimitExceeded, VaultDown, VaultError
+from hvac.exceptions import BadGateway, InvalidPath, RateLimitExceeded, VaultDown, VaultError
 from psycopg2.extras import execute_batch
 
 USAGE = "usage: emails TENANT encrypt | decrypt | rewrap | find EMAIL | set ID EMAIL"
@@ -50,9 +50,11 @@ class Signet:
         while True:
             try:
                 return self.nodes[0].adapter.request(method, f"/v1/transit/{path}", json=body)
-            except (OSError, VaultDown, BadGateway, RateLimitExceeded):
+            except InvalidPath:
+                raise JobError(f"transit/{path} doesn't exist; check the tenant's name") from None
+            except (OSError, VaultDown, BadGateway, RateLimitExceeded) as error:
                 if time.monotonic() > deadline:
-                    raise
+                    raise JobError(f"no node is available; check SIGNET_ADDR and SIGNET_CACERT: {error}") from None
 
             self.nodes.rotate(-1)
             time.sleep(0.5)

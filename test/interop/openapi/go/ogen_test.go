@@ -79,6 +79,16 @@ func signWithOgen(t *testing.T, c *ogen.Client) {
 	encrypted, err := c.TransitEncrypt(ctx, ogen.OptEncryptRequest{}, ogen.TransitEncryptParams(key))
 	failure := as[*ogen.TransitEncryptDefStatusCodeWithHeaders](t, encrypted, err).Response
 	equal(t, "the error's code", failure.ErrorBody.Code, "key_type_unsupported")
+
+	box := ogen.TransitKeysWriteParams{Mount: "transit", Name: "ogen-box"}
+	created, err = c.TransitKeysWrite(ctx, ogen.NewOptKeyCreateRequest(ogen.KeyCreateRequest{}), box)
+	as[*ogen.TransitKeysWriteOKHeaders](t, created, err)
+
+	damaged := ogen.DecryptRequest{BatchInput: []ogen.DecryptItemInput{{Ciphertext: "damaged"}}}
+	boxKey := ogen.TransitDecryptParams{Mount: box.Mount, Name: box.Name}
+	decrypted, err := c.TransitDecrypt(ctx, ogen.NewOptDecryptRequest(damaged), boxKey)
+	failedBatch := as[*ogen.TransitDecryptDefStatusCodeWithHeaders](t, decrypted, err).Response
+	equal(t, "a failed batch is an ordinary error", failedBatch.IsErrorBody(), false)
 }
 
 func listWithOgen(t *testing.T, c *ogen.Client) {
