@@ -43,7 +43,7 @@ func TestTilesCountOnlyWhileSpaceIsShort(t *testing.T) {
 		"room, but over the limit":   {8 * gib, diskSpace{size: 100 * gib, free: 3 * gib}, 2},
 		"a little short":             {11 * gib, diskSpace{size: 100 * gib, free: 2 * gib}, 1},
 		"full":                       {11 * gib, diskSpace{size: 100 * gib}, 2},
-		"short of inodes":            {11 * gib, diskSpace{size: 100 * gib, free: 9 * gib, inodes: 80, freeInodes: 9}, 1},
+		"short of inodes":            {11 * gib, diskSpace{free: 9 * gib, inodes: 80, freeInodes: 9}, 1},
 		"filled by another program":  {21 * gib, diskSpace{size: 100 * gib}, 0},
 		"full, but without any rule": {0, diskSpace{size: 100 * gib}, 0},
 	} {

@@ -66,8 +66,8 @@ func TestPruningNeitherHidesNorImitatesAChange(t *testing.T) {
 			change(o.to + random.IntN(size-o.to))
 		case 3:
 			o.removed = o.to
-			seq := uint64(firstSeq + o.to)
-			want = append(want, wire.AuditProblem{Kind: wire.AuditRemoved, AuditSeqs: wire.AuditSeqs{From: seq, To: seq}})
+			seqs := wire.AuditSeqs{From: uint64(firstSeq + o.to), To: uint64(firstSeq + o.to)}
+			want = append(want, wire.AuditProblem{Kind: wire.AuditRemoved, AuditSeqs: seqs})
 		}
 
 		r := l.compareOvertaken(t, o)

@@ -40,7 +40,8 @@ func TestUnknownFieldsGetWarning(t *testing.T) {
 			beside + "[input context]",
 		},
 		{
-			"transit/verify/k", `{"batch_input":[{"input":"aGk=","signature":"vault:v1:AAAA"}],"signature":"x","context":""}`,
+			"transit/verify/k",
+			`{"batch_input":[{"input":"aGk=","signature":"vault:v1:AAAA"}],"signature":"x","context":""}`,
 			beside + "[signature]",
 		},
 		{

@@ -22,8 +22,8 @@ var levels = [...]Level{
 	{11, "0.6.0", "OpenPGP and approvals"},
 	{12, "0.7.0", "Keys in an HSM, `jwt_kid`, `latest_is_signing`, binding an approval to its job, " +
 		"and JSON policies with a leading comment"},
-	{13, "0.8.0", "Credentials that expire on time while the [cluster's time is ahead](../recover/repair-time.md) of the " +
-		"clocks, `public_jwks`, marking a destroyed version as compromised, and Ed25519 keys in a device"},
+	{13, "0.8.0", "Credentials that expire on time while the [cluster's time is ahead](../recover/repair-time.md) " +
+		"of the clocks, `public_jwks`, marking a destroyed version as compromised, and Ed25519 keys in a device"},
 }
 
 // Newest is the highest level that this build supports.

@@ -41,7 +41,9 @@ func filesMatching(t *testing.T, n *apitest.Node, pattern string) []string {
 }
 
 func awaitCompression(t *testing.T, n *apitest.Node) {
-	poll.Eventually(t, "the segments are compressed", func() bool { return len(filesMatching(t, n, "audit-*.log")) == 0 })
+	poll.Eventually(t, "the segments are compressed", func() bool {
+		return len(filesMatching(t, n, "audit-*.log")) == 0
+	})
 }
 
 func prunedSegments(n *apitest.Node) int { return strings.Count(n.Log(), "pruned a segment") }

@@ -39,7 +39,7 @@ var (
 		field("request_id", `[\w-]*`),
 		field("lease_id", ""),
 		field("lease_duration", "0"),
-		field("renewable", "[Ff]alse"),
+		field("renewable", "false|False"),
 		field("mount_type", "transit|"),
 		field("wrap_info|auth|warnings", "null|None"),
 		field("warnings|warning_subcodes", `\[(?:\s*(?:"(?:[^"\\]|\\.)*"|'[^']*'),?)*\s*\]`),
@@ -47,7 +47,7 @@ var (
 	)
 
 	// envelopeMark tells a response from a user's record that happens to have a field such as request_id.
-	envelopeMark = anyOf(field("renewable", "[Ff]alse"))
+	envelopeMark = anyOf(field("renewable", "false|False"))
 
 	// dataKeyField matches the plaintext that datakey prints with key_version. Its ciphertext contains it too.
 	dataKeyField = anyOf(field("plaintext", `[\w+/]{22}==|[\w+/]{43}=|[\w+/]{86}==`))

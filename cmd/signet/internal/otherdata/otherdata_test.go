@@ -27,7 +27,7 @@ func TestSavedResultsHaveNoOtherData(t *testing.T) {
 		"fenced":           "```text\n@\n```\n",
 		"in a mail":        "> @\n",
 		"labeled":          "Ciphertext: @",
-		"curl -i":          "HTTP/1.1 100 Continue\n\nHTTP/2 200\ncontent-length: 9\n\n" + `{"data":{"ciphertext":"@"}}`,
+		"curl -i":          "HTTP/1.1 100 Continue\n\nHTTP/2 200\nage: 0\n\n" + `{"data":{"ciphertext":"@"}}`,
 		"Signet's JSON":    "{\n  \"ciphertext\": \"@\",\n  \"key_version\": 12\n}\n",
 		"Signet's warning": "signet: warning: Endpoint ignored context\n@\n",
 		"data key":         "ciphertext  @\nkey_version  1\nplaintext  " + strings.Repeat("A", 43) + "=\n",

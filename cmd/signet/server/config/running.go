@@ -42,7 +42,7 @@ type RunningListener struct {
 	ClientCAs      []byte // PEM; empty unless clients need a certificate
 }
 
-// Running returns the configuration with the changes that reloads have made to logger, the retention, and the certificate.
+// Running returns the configuration with the changes that reloads have made, including those to logger.
 func (c *Config) Running(logger hclog.Logger) (r Running, err error) {
 	r = Running{File: c.file, Text: wire.SecretOf(hex.EncodeToString(c.text)), LogLevel: logger.GetLevel().String()}
 	r.Listener = RunningListener{
