@@ -25,7 +25,6 @@ const (
 type auditResults struct {
 	Few, Many segmentsResult
 	Long      longLogResult
-	Sizes     []sizeRow
 }
 
 // segmentsResult describes a log of small segments.
@@ -69,7 +68,7 @@ func (b *bench) oldAuditLog(ctx context.Context) error {
 	}
 
 	// Sizes don't depend on the load, so they are measured while those nodes run their self-checks.
-	if r.Sizes, err = b.recordSizes(ctx); err != nil {
+	if err := b.logRecordSizes(ctx); err != nil {
 		return err
 	}
 

@@ -40,8 +40,8 @@ type sizeRow struct {
 	Disk  auditSize
 }
 
-// recordSizes measures the workloads of docs/security/audit-sizing.md, each on its own node.
-func (b *bench) recordSizes(ctx context.Context) (rows []sizeRow, err error) {
+// logRecordSizes logs the rows for docs/security/audit-sizing.md. It measures each workload on its own node.
+func (b *bench) logRecordSizes(ctx context.Context) (err error) {
 	log.Print("measuring the size of a record")
 	workloads := []workload{
 		{"Signing with ES256", signMessages},
@@ -52,16 +52,24 @@ func (b *bench) recordSizes(ctx context.Context) (rows []sizeRow, err error) {
 	nodes := make([]*server, len(workloads))
 	for i := range nodes {
 		if nodes[i], err = b.newNode(ctx, signet, ""); err != nil {
-			return nil, err
+			return err
 		}
 	}
 
-	rows = make([]sizeRow, len(workloads))
+	rows := make([]sizeRow, len(workloads))
 	group, ctx := errgroup.WithContext(ctx)
 	for i, w := range workloads {
 		group.Go(func() error { return b.recordSize(ctx, nodes[i], w, &rows[i]) })
 	}
-	return rows, group.Wait()
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	for _, r := range rows {
+		log.Printf("| %s | **%.0f** | %.0f | %.1f | %.0f | %.1f | %.0f |",
+			r.Name, r.Disk.Sum(), r.Disk.Compressed, r.Disk.Index, r.Disk.Tiles, r.Disk.Totals, r.Plain)
+	}
+	return nil
 }
 
 func (b *bench) recordSize(ctx context.Context, s *server, w workload, row *sizeRow) error {
@@ -130,7 +138,7 @@ func (s *auditSize) add(name string, file fs.DirEntry) error {
 	}
 
 	switch size := float64(info.Size()); {
-	case strings.HasPrefix(name, audit.TreeDir+"/"):
+	case strings.HasPrefix(name, audit.TreeDir+"/") && strings.Contains(name, "/tile/"):
 		s.Tiles += size
 	case strings.HasPrefix(name, audit.TotalsDir+"/"):
 		s.Totals += size
