@@ -48,7 +48,6 @@ func TestQuickRun(t *testing.T) {
 		`\| 80 ms \| longest time without a signature \| [^|]+ \| \d`,
 		`\| verification, µs per record( \| \d[\d,.]*){2} \| \*\*\d`,
 		`\| search for a rarely used role, ms \| \d`,
-		`\| Issuing a JWT \| \*\*\d{3}\*\* \| \d{3} \| \d`,
 	}
 	if _, err := exec.LookPath("vault"); err == nil {
 		want[0] = `\| ES256 sign \| \*\*\d`
@@ -69,6 +68,9 @@ func TestQuickRun(t *testing.T) {
 		if !regexp.MustCompile(pattern).Match(out) {
 			t.Errorf("no %s in\n%s", pattern, out)
 		}
+	}
+	if !regexp.MustCompile(`\| Issuing a JWT \| \*\*\d{3}\*\* \| \d{3} \| \d`).Match(progress.Bytes()) {
+		t.Errorf("the size of a record isn't in\n%s", &progress)
 	}
 	if left, err := os.ReadDir(temporary); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
