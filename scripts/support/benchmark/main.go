@@ -9,6 +9,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -16,6 +17,8 @@ import (
 	"os/exec"
 	"os/signal"
 	"regexp"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -25,6 +28,7 @@ type bench struct {
 	Command, Subject, Hardware              string
 	GoVersion, VaultVersion, OpenSSLVersion string // empty if there is no such program
 	Quick                                   bool
+	FailedParts                             []string
 	scale
 
 	Operations    []operationRow
@@ -111,10 +115,8 @@ func main() {
 	if err == nil {
 		err = b.run(*part)
 	}
-	if err == nil && *update != "" {
-		err = b.updatePage(*update)
-	} else if err == nil {
-		err = page.ExecuteTemplate(os.Stdout, "page", b)
+	if err == nil {
+		err = b.report(*update)
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -159,25 +161,26 @@ func (b *bench) run(only string) error {
 	if err := writeCertificate(b.dir); err != nil {
 		return err
 	}
-	for _, part := range []struct {
-		name    string
-		measure func(context.Context) error
-	}{
-		{"operations", b.operations}, {"rewrap", b.rewraps},
-		{"jwt", b.jwts}, {"verifiers", b.verifiers}, {"agent", b.agent},
-		{"device", b.device}, {"growth", b.growth}, {"inventory", b.inventory}, {"neighbor", b.neighbor},
-		{"overload", b.overload}, {"failover", b.failover}, {"audit", b.oldAuditLog},
-	} {
-		if only != "" && only != part.name {
-			continue
-		}
-		err := part.measure(ctx)
-		for _, s := range b.servers {
-			s.Kill()
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", part.name, err)
-		}
+
+	parts := b.parts()
+	if only != "" {
+		parts = slices.DeleteFunc(parts, func(p part) bool { return p.name != only })
 	}
-	return nil
+	return b.measureParts(ctx, parts)
+}
+
+// report prints the page, or updates the given file. After a failure, it leaves that file unchanged.
+func (b *bench) report(update string) error {
+	var failure error
+	if len(b.FailedParts) > 0 {
+		failure = fmt.Errorf("these parts failed: %s", strings.Join(b.FailedParts, ", "))
+	}
+
+	if update == "" {
+		return errors.Join(failure, page.ExecuteTemplate(os.Stdout, "page", b))
+	}
+	if failure != nil {
+		return failure
+	}
+	return b.updatePage(update)
 }
