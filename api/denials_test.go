@@ -267,7 +267,9 @@ func TestPolicyWarningsKnowWhatRoutesNeed(t *testing.T) {
 		{"jwt/status/acme", `"update", "sudo"`, ""},
 		{"jwt/status/acme", `"sudo"`, ""},
 		{"sys/storage/raft/tombstones", `"update", "sudo"`, "read and sudo"},
-		{"sys/rotate/config", `"update"`, "read, or update and sudo"},
+		{"sys/rotate/config", `"update"`, "update and sudo"},
+		{"sys/rotate/config", `"list", "sudo"`, "read, or update and sudo"},
+		{"sys/audit/search", `"read"`, "read and sudo"},
 		{"sys/devices/hsm", `"update"`, "sudo"},
 		{"transit/encrypt/k", `"create"`, ""},
 	} {

@@ -46,7 +46,7 @@ func flawOfRule(rq *rest.Request, rule string, granted policy.Capability) string
 		return ""
 	case len(needs) > 0 && !slices.ContainsFunc(needs, granted.Has):
 		return "the rule for %q allows no request: it grants " + granted.String() +
-			", and requests to this path need " + alternatives(needs)
+			", and requests to this path need " + alternatives(nearest(needs, granted))
 	}
 	return ""
 }
@@ -71,6 +71,18 @@ func needsUnder(rule string, endpoints map[string][]*rest.Route) (needs []policy
 }
 
 func needsCreate(c rest.Condition) bool { return c.Needs == policy.Create }
+
+// nearest returns the needs that granted meets in part, since the rule was probably written for those requests.
+// If there are none, it returns all needs. Too many routes need sudo for it to show what was meant.
+func nearest(needs []policy.Capability, granted policy.Capability) []policy.Capability {
+	partlyMet := slices.DeleteFunc(slices.Clone(needs), func(need policy.Capability) bool {
+		return need&granted&^policy.Sudo == 0
+	})
+	if len(partlyMet) == 0 {
+		return needs
+	}
+	return partlyMet
+}
 
 // alternatives describes sets of capabilities, as in "delete or read", or "read, or update and sudo".
 func alternatives(needs []policy.Capability) string {
