@@ -3,6 +3,8 @@ package state
 import (
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/feature"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -21,7 +23,8 @@ func TestRecoveryKeepsAVersionThatWasActivatedEarly(t *testing.T) {
 		since []Command
 		want  keystate.VersionState
 	}{
-		{"still pending", nil, keystate.Destroyed},
+		{"still pending", nil, keystate.Suspended},
+		{"activated", []Command{activate}, keystate.Suspended},
 		{"canceled", []Command{set(2, keystate.Destroyed), rotate}, keystate.Destroyed},
 		{"compromised", []Command{activate, rotate, set(2, keystate.Compromised)}, keystate.Compromised},
 		{"rotated again", []Command{activate, rotate}, keystate.Suspended},
@@ -29,10 +32,7 @@ func TestRecoveryKeepsAVersionThatWasActivatedEarly(t *testing.T) {
 		{"replaced a compromised version", []Command{set(1, keystate.Compromised)}, keystate.Suspended},
 	} {
 		m := raised(t)
-		create := createKey("web", 1)
-		create.Key.Lead = 3600
-		m.ok(create)
-		m.ok(&keystate.RotateKey{Version: version("web", 2)})
+		m.createWithPendingVersion("web")
 		backup := backupOf(t, m.s)
 		for _, command := range tc.since {
 			m.ok(command)
@@ -45,24 +45,102 @@ func TestRecoveryKeepsAVersionThatWasActivatedEarly(t *testing.T) {
 	}
 }
 
-func TestWasActivated(t *testing.T) {
+func TestRecoveryWithoutTombstonesRetiresAPendingVersion(t *testing.T) {
 	t.Parallel()
-	type v = keystate.KeyVersion
+	m := raised(t)
+	m.createWithPendingVersion("web")
+
+	r := rebuilt(t, m.s, nil)
+	r.ok(&EnableRestored{Mount: testMount, Name: "web"})
+
+	r.wantSigner("web", "[active retired] 1")
+	if len(r.s.Version(testMount, "web", 2).Sealed) == 0 {
+		t.Error("the version has lost its private key")
+	}
+}
+
+func TestALaterBackupOfTheLostClusterKeepsAPendingVersion(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint64]string{
+		feature.MergedEarlyActivations:     "[active retired] 1",
+		feature.MergedEarlyActivations - 1: "[active destroyed] 1", // as old logs replay
+	} {
+		m := AtLevel(t, level)
+		r := rebuilt(t, m.s, nil)
+		m.createWithPendingVersion("web")
+
+		r.merge(m.s)
+		r.ok(&EnableRestored{Mount: testMount, Name: "web"})
+
+		r.wantSigner("web", want)
+	}
+}
+
+func TestAPendingCopyOfACompromisedKeyDoesNotReturn(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	merged := rebuilt(t, m.s, nil)
+	create := keyFrom(inSoftware("web", 1, "safe"))
+	create.Key.Lead = 3600
+	m.ok(create)
+	m.ok(rotateKeyTo(inSoftware("web", 2, "leaked")))
+	m.ok(keyFrom(inSoftware("other", 1, "leaked")))
+	m.ok(putInState("other", 1, keystate.Compromised))
+
+	rebuilt(t, m.s, nil).wantSigner("web", "[suspended destroyed] 1")
+
+	merged.merge(m.s)
+	merged.wantSigner("web", "[suspended destroyed] 1")
+}
+
+// Version 2 is pending in the backup of the recovery, and a later backup shows what became of it.
+func TestALaterBackupSettlesAnAssumedActivation(t *testing.T) {
+	t.Parallel()
+	const level = feature.MergedEarlyActivations
+	activate := &keystate.ActivateVersion{Mount: testMount, Name: "web", Number: 2}
+	activateIssuer := &issuerstate.ActivateIssuer{Issuer: "acme", Number: 2}
+	cancel := setState("web", 2, keystate.Destroyed)
+	cancelIssuer := &issuerstate.CancelRotation{Issuer: "acme", Number: 2}
 
 	for _, tc := range []struct {
-		name                    string
-		version                 v
-		signerCompromised, want bool
+		name, key string
+		level     uint64
+		since     Command
+		want      string
 	}{
-		{"no evidence", v{Number: 3}, false, false},
-		{"retired", v{Number: 3, Retired: 1}, false, true},
-		{"rotated again", v{Number: 2}, false, true},
-		{"replaced the signer", v{Number: 3}, true, true},
-		{"in a device", v{Number: 3, Device: &keystate.Device{}}, true, false},
-		{"in a device, and passed over", v{Number: 2, Device: &keystate.Device{}}, false, false},
+		{"activated", "web", level, activate, "[active retired] 1"},
+		{"activated for an issuer", "acme", level, activateIssuer, "[active retired] 1"},
+		{"activated, in an old log", "web", level - 1, activate, "[active retired] 2"},
+		{"canceled", "web", level, cancel, "[active destroyed] 1"},
+		{"canceled for an issuer", "acme", level, cancelIssuer, "[active destroyed] 1"},
+		{"canceled, in an old log", "web", level - 1, cancel, "[active retired] 1"},
 	} {
-		if got := wasActivated(&keystate.Key{Latest: 3}, &tc.version, tc.signerCompromised); got != tc.want {
-			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
-		}
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			m := AtLevel(t, tc.level)
+			m.createWithPendingVersion("web")
+			m.ok(createIssuer("acme", 1))
+			m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+			withinLeadTime := m.s
+			m.after(3600)
+			m.ok(createKey("other", 1))
+			afterLeadTime := m.s
+			m.ok(tc.since)
+
+			for _, backup := range []*State{withinLeadTime, afterLeadTime} {
+				r := rebuilt(t, backup, nil)
+				r.merge(m.s)
+				r.ok(&EnableRestored{Mount: testMount, Name: tc.key})
+				r.wantSigner(tc.key, tc.want)
+			}
+		})
 	}
+}
+
+func (m *machine) createWithPendingVersion(name string) {
+	m.t.Helper()
+	create := createKey(name, 1)
+	create.Key.Lead = 3600
+	m.ok(create)
+	m.ok(&keystate.RotateKey{Version: version(name, 2)})
 }

@@ -133,7 +133,7 @@ func (b *restorer) suspendAll() {
 	last := ""
 	for _, v := range btree.Values(b.tx.next.VersionTree, nil) {
 		issuer, _ := b.tx.next.IssuerTree.Get([]byte(v.Name))
-		v = b.tx.issuers.RetiredIfDue(issuer, v)
+		v = b.tx.issuers.RetiredIfDue(issuer, b.tx.keys.AssumeEarlyActivation(v))
 		next := *v
 		switch decideRecovery(v, b.earlier) {
 		case recoveryErases:

@@ -124,7 +124,7 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 			}
 		})
 	})
-	if got := fmt.Sprint(states(s, "web"), states(s, "lead"), states(s, "acme")); got != "[suspended suspended] [suspended destroyed] [suspended]" {
+	if got := fmt.Sprint(states(s, "web"), states(s, "lead"), states(s, "acme")); got != "[suspended suspended] [suspended suspended] [suspended]" {
 		t.Error(got)
 	}
 	if s.Version(testMount, "quiet", 1).Suspended != quiet || s.Version(testMount, "web", 1).Suspended != s.DisasterRecovery.Time {
@@ -149,7 +149,7 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 	if s.Issuer("acme").Revision <= i.Revision {
 		t.Error("the issuer is of the same revision")
 	}
-	if report.Suspended != 5 || report.Keys != 4 || report.Kept != 1 || report.Cancelled != 1 || report.Tokens != 2 || report.SecretIDs != 1 || report.JoinTokens != 1 ||
+	if report.Suspended != 6 || report.Keys != 4 || report.Kept != 1 || report.Cancelled != 0 || report.Tokens != 2 || report.SecretIDs != 1 || report.JoinTokens != 1 ||
 		report.Roles != 1 || report.Marked != 1 || !slices.Equal(report.Names, []string{"acme", "gcm", "lead", "web"}) {
 		t.Errorf("%+v", report)
 	}

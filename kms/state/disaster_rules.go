@@ -15,7 +15,7 @@ import (
 type recoveryAction string
 
 const (
-	recoveryErases          recoveryAction = "erases"           // it would otherwise activate itself
+	recoveryErases          recoveryAction = "erases"           // its key is banned, and it would activate itself
 	recoverySuspends        recoveryAction = "suspends"         // until EnableRestored
 	recoveryKeepsSuspension recoveryAction = "keeps suspension" // EnableRestored must not undo an operator's decision
 	recoveryIgnores         recoveryAction = "ignores"          // it is already unusable
@@ -32,18 +32,6 @@ func decideRecovery(v *keystate.KeyVersion, earlier *clusterstate.DisasterRecove
 		return recoveryKeepsSuspension
 	}
 	return recoveryIgnores
-}
-
-// wasActivated reports whether the tombstones, which have been applied to k and v, imply that the pending version v
-// became active. They don't list activations themselves.
-func wasActivated(k *keystate.Key, v *keystate.KeyVersion, signerCompromised bool) bool {
-	if v.Retired != 0 {
-		return true
-	}
-
-	inSoftware := v.Device == nil       // the tombstones record a move to a device exactly
-	rotatedAgain := k.Latest > v.Number // a key can't rotate while a version is pending
-	return inSoftware && (rotatedAgain || signerCompromised)
 }
 
 // countsAsDestroyed reports whether a key that only the tombstones have must never return. Otherwise, it is lost.

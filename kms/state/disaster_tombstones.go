@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/feature"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -27,26 +26,7 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 	before := b.tx.revocations.Table().Counts().All()
 	t.Issued.Each(func(e []byte) { b.tx.revocations.PutEntry(e) })
 	b.report.Issued = b.tx.revocations.Table().Counts().All() - before
-	b.applyEarlyActivations()
 	b.applyDeviceHistory(t)
-}
-
-// applyEarlyActivations ends the lead time of the pending versions that the lost cluster activated, so that the
-// recovery doesn't erase them. It needs the tombstones' key histories and bans.
-func (b *restorer) applyEarlyActivations() {
-	keys := b.tx.keys
-	for _, v := range btree.Values(keys.VersionTree, nil) {
-		if v.State != keystate.Pending || v.ActiveAt <= b.tx.Time {
-			continue
-		}
-
-		k := keys.Key(v.Mount, v.Name)
-		if wasActivated(k, v, keys.DefaultCompromised(k)) && !keys.KeyBanned(v) {
-			due := *v
-			due.ActiveAt = v.Created // the real time is unknown, and a later one would understate what the version signed
-			keys.PutVersion(&due)
-		}
-	}
 }
 
 // revokeOpenPGP revokes the OpenPGP certificates that were revoked after the backup.

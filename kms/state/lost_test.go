@@ -338,9 +338,8 @@ func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 		r.merge(m.s)
 		m.s.Keys(func(k *keystate.Key) {
 			m.s.EachVersion(k, func(was *keystate.KeyVersion) {
-				old := backups[0].Version(k.Mount, k.Name, was.Number)
-				if k.Deleted != 0 || !was.Amendable() || was.State == keystate.Pending || old != nil && old.State == keystate.Pending {
-					return // a rebuild erases a version that is within its lead time
+				if k.Deleted != 0 || !was.Amendable() || was.State == keystate.Pending {
+					return // a lost version stays lost while the backup has it within its lead time
 				}
 				if v := r.s.Version(k.Mount, k.Name, was.Number); v == nil || len(v.Sealed) == 0 {
 					rt.Fatalf("%s:%d was %s, and is %+v", k.Name, was.Number, was.State, v)

@@ -27,7 +27,7 @@ func merge(tx *txn, b *State, caller []byte) []clusterstate.Change {
 	b = tx.next.withoutFutureTimes(b)
 	report := new(clusterstate.Report)
 	tx.mounts.Merge(b.mounts, tx.Membership.Level, report)
-	keys := keystate.Backup{Table: &b.KeyTable, Cluster: &b.ClusterTable, Mounts: b.mounts}
+	keys := keystate.Backup{Table: &b.KeyTable, Cluster: &b.ClusterTable, Mounts: b.mounts, Bans: b.revocations}
 	keys.Forbidden = func(v *keystate.KeyVersion) bool {
 		return tx.approvals.ForbidsCopy(v, tx.keys.Table) || tx.approvals.ForbidsCopy(v, &b.KeyTable)
 	}

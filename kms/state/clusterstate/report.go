@@ -97,7 +97,7 @@ type DisasterReport struct {
 	Names     []string `json:"disabled_key_names"`
 	Kept      int      `json:"suspended_before"` // versions suspended by an operator before the restore
 
-	Cancelled  int `json:"pending_erased"`         // pending versions erased because they were not yet due to sign
+	Cancelled  int `json:"pending_erased"`         // pending versions erased because they are imports of a compromised key
 	Marked     int `json:"encryptions_spent"`      // versions marked exhausted because their encryption count is unknown
 	Tokens     int `json:"tokens_revoked"`         // auth tokens revoked
 	SecretIDs  int `json:"secret_ids_revoked"`     // AppRole secret IDs revoked

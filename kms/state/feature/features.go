@@ -255,4 +255,7 @@ const (
 	TimeHorizon uint64 = 14
 	// MergedAuthMounts makes a restored profile's auth_mount follow an auth method that was moved.
 	MergedAuthMounts uint64 = 14
+	// MergedEarlyActivations retires a lost cluster's pending version instead of erasing it. A later backup can
+	// still cancel that version, but can't make it the signing version.
+	MergedEarlyActivations uint64 = 14
 )

@@ -65,7 +65,9 @@ func CompromisedKeyID(all revocation.Key, mount string, identity []byte) revocat
 }
 
 // KeyBanned reports whether v is an import of a key banned by BanKey.
-func (tx *Txn) KeyBanned(v *KeyVersion) bool {
+func (tx *Txn) KeyBanned(v *KeyVersion) bool { return tx.bannedIn(tx.Revocations.Table(), v) }
+
+func (tx *Txn) bannedIn(bans *revocation.Table, v *KeyVersion) bool {
 	if !v.Imported {
 		return false
 	}
@@ -76,7 +78,7 @@ func (tx *Txn) KeyBanned(v *KeyVersion) bool {
 	}
 	return slices.ContainsFunc(scopes, func(scope string) bool {
 		id := tx.compromisedKeyID(v, scope)
-		_, _, found := tx.Revocations.Table().Get(&id)
+		_, _, found := bans.Get(&id)
 		return found
 	})
 }

@@ -37,6 +37,20 @@ func (c *ActivateVersion) Apply(tx *Txn) error {
 	return nil
 }
 
+// AssumeEarlyActivation returns a lost cluster's pending version without the rest of its lead time. Nothing records
+// whether that cluster activated the version early, so it may have ciphertexts and signatures. Other versions are
+// returned unchanged, as is an import of a banned key, which must not become usable.
+func (tx *Txn) AssumeEarlyActivation(v *KeyVersion) *KeyVersion {
+	withinLeadTime := v.State == Pending && tx.Time < v.ActiveAt
+	if !withinLeadTime || tx.KeyBanned(v) {
+		return v
+	}
+
+	due := *v
+	due.ActiveAt = min(v.Created, tx.Time) // a later time would understate what the version may have signed
+	return &due
+}
+
 // ReplaceCompromised activates a transit key's pending version if the default version is compromised, and makes the
 // changed key the command's result. It does nothing if the pending version is another import of a compromised key.
 func (tx *Txn) ReplaceCompromised(k *Key) {

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // Backup is the part of a backup that Merge needs.
@@ -15,6 +16,7 @@ type Backup struct {
 	*Table
 	Cluster *clusterstate.Table
 	Mounts  mounts.Table
+	Bans    *revocation.Table // the cluster gets these only after the keys
 	// Forbidden reports whether a version's private key must not come back. Merge then withholds the whole key.
 	Forbidden func(*KeyVersion) bool
 }

@@ -96,6 +96,9 @@ func (m *merger) restoreVersion(o *KeyVersion) {
 		if m.AtLevel(feature.MergedRestrictions) && o.SuspendedBy(m.backup.Cluster.DisasterRecovery) { // the backup's version is still suspended from an earlier disaster-recovery restore
 			v.State = o.StateWhenEnabled()
 		}
+		if m.AtLevel(feature.MergedEarlyActivations) && !m.bannedIn(m.backup.Bans, o) {
+			v = *m.AssumeEarlyActivation(&v)
+		}
 		if m.AtLevel(feature.MergedPendingAndDroppedVersions) {
 			v = *m.issuers.RetiredIfDueInBackup(&v)
 		}
@@ -242,7 +245,8 @@ func (m *merger) eraseCompromised(k *Key) {
 
 // mergeVersion merges the backup's copy of a key version (o) into the cluster's copy (own).
 func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
-	if m.AtLevel(feature.MergedRestrictions) && SurvivesBackup(own, k, o) {
+	neverUsed := m.AtLevel(feature.MergedEarlyActivations) && m.predatesRebuild() && disprovesActivation(own, o)
+	if m.AtLevel(feature.MergedRestrictions) && SurvivesBackup(own, k, o) && !neverUsed {
 		o = withBackupLimits(own, o)
 	}
 

@@ -1,6 +1,9 @@
 package keystate
 
-import "github.com/signet-kms/signet/kms/state/clusterstate"
+import (
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/feature"
+)
 
 // mergeSigner picks a key's signing version after a merge. It takes the newer of the cluster's and the backup's signing
 // versions, unless that one is no longer usable. The argument o is the backup's copy of the key.
@@ -10,7 +13,7 @@ import "github.com/signet-kms/signet/kms/state/clusterstate"
 func (m *merger) mergeSigner(k *Key, own *KeyVersion, o *Key) {
 	signer, n := own.Number, o.SignerNumber()
 	theirs, v := m.backup.Version(o.Mount, o.Name, n), m.VersionOf(k, n)
-	if theirs != nil && v != nil && v.KID == theirs.KID {
+	if theirs != nil && v != nil && v.KID == theirs.KID && !m.returnsRetired(v) {
 		switch chooseSigner(k, own, m.VersionOf(k, signer), v, m.DisasterRecovery) {
 		case signerStays:
 		case signerOutlastsNewer:
@@ -31,6 +34,13 @@ func (m *merger) mergeSigner(k *Key, own *KeyVersion, o *Key) {
 	if k.SignerNumber() != signer {
 		k.Signer = signer
 	}
+}
+
+// returnsRetired reports whether the software version v will be retired once it is enabled. As the signing version, it
+// would stop its key from signing.
+func (m *merger) returnsRetired(v *KeyVersion) bool {
+	awaitsEnable := v.SuspendedBy(m.DisasterRecovery)
+	return m.AtLevel(feature.MergedEarlyActivations) && awaitsEnable && v.Retired != 0 && v.Device == nil
 }
 
 // signerChoice says whether the backup's signing version replaces the cluster's.
@@ -123,6 +133,14 @@ func SurvivesBackup(v *KeyVersion, k *Key, o *KeyVersion) bool {
 		return o.RemoveAt != 0 && o.Destroyed >= o.RemoveAt // true if o was destroyed only after its scheduled removal time
 	}
 	return o.Retired != 0
+}
+
+// disprovesActivation reports whether a recovery only assumed that v had become active, and the lost cluster's copy o
+// shows that it never did. An assumed activation is dated exactly at the start or the end of the lead time.
+func disprovesActivation(v, o *KeyVersion) bool {
+	neverActive := o.ActiveAt != 0 && o.Activated == 0
+	assumed := v.Retired != 0 && (v.Activated == o.Created || v.Activated == o.ActiveAt)
+	return neverActive && assumed
 }
 
 // withBackupLimits returns a copy of the cluster's key version v with the encryption count from the backup. A retired

@@ -120,3 +120,27 @@ func TestSurvivesBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestDisprovesActivation(t *testing.T) {
+	t.Parallel()
+	type v = KeyVersion
+	canceled := v{State: Destroyed, Created: 10, ActiveAt: 20}
+
+	for _, tc := range []struct {
+		name        string
+		own, backup v
+		want        bool
+	}{
+		{"assumed within the lead time", v{Activated: 10, Retired: 15}, canceled, true},
+		{"assumed after the lead time", v{Activated: 20, Retired: 30}, canceled, true},
+		{"really activated early", v{Activated: 15, Retired: 30}, canceled, false},
+		{"really activated on schedule", v{Activated: 21, Retired: 30}, canceled, false},
+		{"still signing", v{Activated: 20}, canceled, false},
+		{"activated in the backup", v{Activated: 10, Retired: 15}, v{Created: 10, ActiveAt: 20, Activated: 21}, false},
+		{"without a lead time", v{Retired: 15}, v{State: Destroyed, Created: 10}, false},
+	} {
+		if got := disprovesActivation(&tc.own, &tc.backup); got != tc.want {
+			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
