@@ -31,7 +31,7 @@ var (
 			"X-Signet-Type, X-Signet-Proof, and X-Signet-Jwt, so remove those headers")
 	errDemandUnknown = errs.New(http.StatusBadRequest, wire.BadRequest,
 		"the request has an X-Signet header that isn't a known requirement; check its spelling, "+
-			"and use X-Signet-Require to require a claim")
+			"and use X-Signet-Require for claim, profile, and max_age")
 )
 
 // claimDemands parses every claim parameter of a query.
@@ -73,7 +73,7 @@ func combinedDemands(h http.Header) (demands, error) {
 }
 
 // nearDemand matches what follows X-Signet- in a header that was probably meant as a requirement.
-var nearDemand = regexp.MustCompile(`^(Audien|Claim|Proof|Requir|Scop|Typ)`)
+var nearDemand = regexp.MustCompile(`^(Audien|Claim|Max[-_]?[Aa]ge$|Profiles?$|Proof|Requir|Scop|Typ)`)
 
 // hasUnknownDemand reports whether a header may be a misspelled requirement. It allows the headers that Signet itself
 // sends or reads, which an outer gateway may have added. Without X-Signet-Require, it also allows unrelated headers
