@@ -182,7 +182,14 @@ func TestMergeOfRandomGrantHistories(t *testing.T) {
 		if !forked && len(after) != len(before) {
 			rt.Fatalf("an old backup left %d of %d families", len(after), len(before))
 		}
+
+		lost.now = g.now
+		unexpiredInBackup := lost.liveFamilies()
 		for hash := range common {
+			if _, unexpired := unexpiredInBackup[hash]; !unexpired && inBackup[hash] > before[hash] {
+				continue // the backup's later token replaces the cluster's, and has expired since
+			}
+
 			_, kept := inBackup[hash]
 			_, had := before[hash]
 			if _, alive := after[hash]; kept && had && !alive {
