@@ -67,7 +67,8 @@ func signWithOgen(t *testing.T, c *ogen.Client) {
 	verified, err := c.TransitVerify(ctx, ogen.NewOptVerifyRequest(verify), ogen.TransitVerifyParams(key))
 	equal(t, "valid", as[*ogen.TransitVerifyOKHeaders](t, verified, err).Response.Data.VerifyData.Valid, true)
 
-	batch := ogen.SignRequest{BatchInput: []ogen.SignItemInput{{Input: input}, {Input: input}}}
+	item := ogen.SignItemInput{Input: ogen.NewOptString(input)}
+	batch := ogen.SignRequest{BatchInput: []ogen.SignItemInput{item, item}}
 	signed, err = c.TransitSign(ctx, ogen.NewOptSignRequest(batch), key)
 	results := as[*ogen.TransitSignOKHeaders](t, signed, err).Response.Data.BatchDataOfSignResult.BatchResults
 	equal(t, "the number of results", len(results), 2)
